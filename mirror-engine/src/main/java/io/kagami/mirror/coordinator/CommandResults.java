@@ -92,7 +92,7 @@ final class CommandResults {
                                         : result)
                                 .toList());
             } else {
-                mirror.executor().after(POLL_MS, () -> poll(command));
+                mirror.executor().after(leaders.pollMs(POLL_MS), () -> poll(command));
             }
         });
     }

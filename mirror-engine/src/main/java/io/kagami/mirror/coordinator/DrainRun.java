@@ -231,7 +231,7 @@ final class DrainRun {
         }
         state = next;
         switch (next.step()) {
-            case WAIT -> mirror.executor().after(ROUND_MS, this::round);
+            case WAIT -> mirror.executor().after(leaders.pollMs(ROUND_MS), this::round);
             case SYNC, LAST_SYNC -> leaders.compareTails(next.topics(), this::onCompared);
             case END -> finish(next.topics());
         }

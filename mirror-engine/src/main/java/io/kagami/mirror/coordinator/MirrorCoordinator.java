@@ -13,7 +13,7 @@ import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.ConfigSync;
 import io.kagami.mirror.sync.Syncs;
@@ -74,7 +74,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     public void begin() {
         discovery.run();
-        receipts.poll();
+        receipts.begin();
         drainWatch.schedule();
         syncs.begin();
         restores.wake();
@@ -210,13 +210,13 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     @Override
-    public CompletionStage<Void> beforeWritable(PartitionStatus partition, long mirroredEnd) {
-        return Stages.of(done -> syncs.clampOffsets(partition, mirroredEnd, () -> done.complete(null)));
+    public CompletionStage<Void> beforeWritable(List<FinalLog> logs) {
+        return Stages.of(done -> syncs.clampOffsets(logs, () -> done.complete(null)));
     }
 
     @Override
-    public CompletionStage<Void> writable(String topic) {
-        return Stages.after(() -> receipts.onWritable(topic));
+    public CompletionStage<Void> writable(List<String> topics) {
+        return Stages.after(() -> topics.forEach(receipts::onWritable));
     }
 
     private Stream<MirrorSync> drains() {

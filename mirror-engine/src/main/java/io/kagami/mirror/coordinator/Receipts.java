@@ -1,5 +1,6 @@
 package io.kagami.mirror.coordinator;
 
+import io.kagami.mirror.Batcher;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -17,9 +18,11 @@ import io.kagami.mirror.core.StopFigures;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
+import io.kagami.mirror.ports.LossLedger.Stop;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.sync.GroupComparison.Row;
 import io.kagami.mirror.sync.Syncs;
@@ -33,6 +36,8 @@ import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -46,6 +51,11 @@ final class Receipts {
     private static final long POLL_MS = 1_000;
     private static final long PAUSE_FIRST_MS = 100;
     private static final long PAUSE_MAX_MS = 5_000;
+    private static final long STATUS_PATIENCE_MS = 15_000;
+    private static final int BYTES_PER_WRITE = 1 << 20;
+
+    /** An estimate of a receipt's JSON for each partition, without the groups. */
+    private static final int PARTITION_BYTES = 700;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -54,19 +64,22 @@ final class Receipts {
     private final Syncs syncs;
     private final Consumer<String> written;
     private final Map<String, Receipt> latest = new HashMap<>();
-    private final Set<Key> inWork = new HashSet<>();
+    private final Set<Stop> inWork = new HashSet<>();
+
+    /** The stops that a leader has reported during an attempt, which may have come too early for that leader. */
+    private final Set<Stop> reportedAgain = new HashSet<>();
+
+    private final Batcher<LocalTopic> released;
     /** What drains have confirmed with the source, until the receipt uses it. */
     private final Map<MirrorPartition, Drain> drained = new HashMap<>();
 
     /** At most one for each topic. They wait here, because the ledger keeps the JSON of every receipt that it has yet to write. */
     private final Queue<Draft> queued = new ArrayDeque<>();
 
-    private long bytesInFlight;
+    private boolean writing;
     private boolean closed;
 
-    private record Key(Uuid topicId, long stopId) {}
-
-    private record Draft(Receipt receipt, int groupBytes, Key key) {}
+    private record Draft(Receipt receipt, int bytes) {}
 
     /**
      * @param written a receipt of this topic is there now
@@ -83,6 +96,8 @@ final class Receipts {
         this.ends = new SourceEndLookup(mirror, source);
         this.syncs = syncs;
         this.written = written;
+        this.released = new Batcher<>(
+                mirror.executor(), topics -> PartitionLeaders.batches(topics).forEach(this::request));
     }
 
     /** The receipt of the topic's last stop without its group offsets, or null. */
@@ -94,20 +109,44 @@ final class Receipts {
         return same ? receipt : null;
     }
 
+    /** Loads the receipts of earlier coordinators. One that cannot be loaded is built again, and the ledger then responds with the first. */
+    void begin() {
+        List<Stop> stops = mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(this::isDue)
+                .map(Receipts::stopOf)
+                .toList();
+        inWork.addAll(stops);
+        Consumer<List<Receipt>> loaded = found -> {
+            found.forEach(this::remember);
+            stops.forEach(inWork::remove);
+            poll();
+        };
+        mirror.whenDone(mirror.ledger().receipts(stops), loaded, failure -> {
+            LOG.atInfo()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("reason", Texts.reason(failure))
+                    .log("Cannot load the stop receipts yet");
+            loaded.accept(List.of());
+        });
+    }
+
     /** The last partition can become writable while there is no coordinator, and a leader can fail before it has reported. */
-    void poll() {
-        if (closed) {
-            return;
+    private void poll() {
+        if (!closed) {
+            mirror.cluster().topicsOf(mirror.name()).forEach(this::consider);
+            mirror.executor().after(leaders.pollMs(POLL_MS), this::poll);
         }
-        for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-            if (topic.desired() == Desired.STOPPED
-                    && of(topic) == null
-                    && !inWork.contains(new Key(topic.topicId(), topic.desiredIndex()))
-                    && isReleased(topic)) {
-                onWritable(topic.name());
-            }
-        }
-        mirror.executor().after(POLL_MS, this::poll);
+    }
+
+    private static Stop stopOf(LocalTopic topic) {
+        return new Stop(topic.topicId(), topic.desiredIndex());
+    }
+
+    private boolean isDue(LocalTopic topic) {
+        return topic.desired() == Desired.STOPPED
+                && of(topic) == null
+                && !inWork.contains(stopOf(topic))
+                && isReleased(topic);
     }
 
     private boolean isReleased(LocalTopic topic) {
@@ -120,49 +159,82 @@ final class Receipts {
 
     /** Writes the topic's receipt if it has none and all its partitions are writable. */
     void onWritable(String name) {
-        LocalTopic topic = mirror.cluster()
-                .topic(name)
-                .filter(local -> local.desired() == Desired.STOPPED)
-                .orElse(null);
-        // Each leader reports its own partitions, so only the last report is worth a request to all of them.
-        if (topic == null || !isReleased(topic)) {
-            return;
-        }
-        leaders.statuses(List.of(name), statuses -> {
-            Key key = new Key(topic.topicId(), topic.desiredIndex());
-            if (statuses.all().filter(PartitionStatus::writable).count() == topic.partitions()
-                    && of(topic) == null
-                    && inWork.add(key)) {
-                leaders.stopReports(topic, reports -> {
-                    if (reports.size() == topic.partitions()) {
-                        collect(topic, reports, LeftOutRanges.of(mirror, topic, statuses.of(name)), key);
-                    } else {
-                        inWork.remove(key);
-                    }
-                });
+        mirror.cluster().topic(name).ifPresent(topic -> {
+            if (inWork.contains(stopOf(topic))) {
+                reportedAgain.add(stopOf(topic));
             }
+            consider(topic);
         });
     }
 
-    private void collect(LocalTopic topic, List<StopReport> reports, StartOffsets starts, Key key) {
-        Map<MirrorPartition, StopFigures> figures = new HashMap<>();
-        List<StopReport> unconfirmed = new ArrayList<>();
-        for (StopReport report : reports) {
-            Drain confirmed = drained.remove(report.id());
-            if (confirmed != null && topic.permits().contains(Permit.DRAIN)) {
-                figures.put(report.id(), figures(confirmed, report.position()));
-            } else {
-                figures.put(report.id(), report.before().figures());
-                unconfirmed.add(report);
+    private void consider(LocalTopic topic) {
+        if (isDue(topic)) {
+            inWork.add(stopOf(topic));
+            released.add(topic);
+        }
+    }
+
+    private void request(List<LocalTopic> topics) {
+        leaders.statuses(topics.stream().map(LocalTopic::name).toList(), STATUS_PATIENCE_MS, statuses -> {
+            List<LocalTopic> writable = retain(
+                    topics,
+                    topic -> statuses.of(topic.name()).stream()
+                                    .filter(PartitionStatus::writable)
+                                    .count()
+                            == topic.partitions());
+            leaders.stopReports(writable, all -> {
+                Map<Uuid, List<StopReport>> reports = all.stream()
+                        .collect(Collectors.groupingBy(report -> report.id().topicId()));
+                collect(
+                        retain(
+                                writable,
+                                topic -> reports.getOrDefault(topic.topicId(), List.of())
+                                                .size()
+                                        == topic.partitions()),
+                        reports,
+                        statuses);
+            });
+        });
+    }
+
+    /** Returns the topics that are ready, and leaves the others to a later attempt. */
+    private List<LocalTopic> retain(List<LocalTopic> topics, Predicate<LocalTopic> ready) {
+        Map<Boolean, List<LocalTopic>> parts = topics.stream().collect(Collectors.partitioningBy(ready));
+        for (LocalTopic topic : parts.get(false)) {
+            inWork.remove(stopOf(topic));
+            if (reportedAgain.remove(stopOf(topic))) {
+                onWritable(topic.name());
             }
         }
-        ends.find(topic, unconfirmed, found -> {
+        return parts.get(true);
+    }
+
+    private void collect(List<LocalTopic> topics, Map<Uuid, List<StopReport>> reports, StatusSnapshot statuses) {
+        Map<MirrorPartition, StopFigures> figures = new HashMap<>();
+        List<StopReport> unconfirmed = new ArrayList<>();
+        for (LocalTopic topic : topics) {
+            for (StopReport report : reports.get(topic.topicId())) {
+                Drain confirmed = drained.remove(report.id());
+                if (confirmed != null && topic.permits().contains(Permit.DRAIN)) {
+                    figures.put(report.id(), figures(confirmed, report.position()));
+                } else {
+                    figures.put(report.id(), report.before().figures());
+                    unconfirmed.add(report);
+                }
+            }
+        }
+        ends.find(topics, unconfirmed, found -> {
             figures.putAll(found);
-            syncs.groupOffsets(topic, offsets -> {
+            topics.forEach(topic -> syncs.groupOffsets(topic, offsets -> {
                 ReceiptGroups groups = groups(offsets);
-                queued.add(new Draft(receipt(topic, reports, figures, starts, groups), groups.bytes(), key));
-                writeQueued();
-            });
+                StartOffsets starts = LeftOutRanges.of(mirror, topic, statuses.of(topic.name()));
+                queued.add(new Draft(
+                        receipt(topic, reports.get(topic.topicId()), figures, starts, groups),
+                        groups.bytes() + topic.partitions() * PARTITION_BYTES));
+                if (queued.size() == 1) {
+                    mirror.executor().post(this::writeQueued);
+                }
+            }));
         });
     }
 
@@ -184,32 +256,44 @@ final class Receipts {
     }
 
     private void writeQueued() {
-        while (!queued.isEmpty() && bytesInFlight < ReceiptGroups.BYTES_MAX) {
-            Draft draft = queued.remove();
-            bytesInFlight += draft.groupBytes();
-            attempt(draft, 1);
+        if (writing || queued.isEmpty()) {
+            return;
         }
+        writing = true;
+        List<Receipt> batch = new ArrayList<>();
+        long bytes = 0;
+        while (!queued.isEmpty() && bytes < BYTES_PER_WRITE) {
+            Draft draft = queued.remove();
+            bytes += draft.bytes();
+            batch.add(draft.receipt());
+        }
+        attempt(batch, 1);
     }
 
-    private void attempt(Draft draft, int attempt) {
+    private void remember(Receipt receipt) {
+        inWork.remove(Stop.of(receipt));
+        reportedAgain.remove(Stop.of(receipt));
+        latest.put(receipt.topic(), receipt.withoutGroups());
+        syncs.receiptWritten(receipt.topic());
+        written.accept(receipt.topic());
+    }
+
+    private void attempt(List<Receipt> batch, int attempt) {
         if (closed) {
             return;
         }
         mirror.onLoop(
-                mirror.ledger().add(draft.receipt()),
-                receipt -> {
+                mirror.ledger().addAll(batch),
+                receipts -> {
                     Failpoint.reached("stop:after-receipt");
-                    bytesInFlight -= draft.groupBytes();
+                    writing = false;
                     writeQueued();
-                    inWork.remove(draft.key());
-                    latest.put(draft.receipt().topic(), receipt.withoutGroups());
-                    syncs.receiptWritten(draft.receipt().topic());
-                    written.accept(draft.receipt().topic());
+                    receipts.forEach(this::remember);
                 },
                 failure -> {
                     LOG.atWarn()
                             .addKeyValue("mirror", mirror.name())
-                            .addKeyValue("topic", draft.receipt().topic())
+                            .addKeyValue("topics", Texts.named(batch, Receipt::topic))
                             .addKeyValue("reason", Texts.reason(failure))
                             .log("Failed to write the stop receipt; retrying");
                     long pause = RetryPolicy.backoffMs(
@@ -217,7 +301,7 @@ final class Receipts {
                             PAUSE_FIRST_MS,
                             PAUSE_MAX_MS,
                             mirror.executor().jitter());
-                    mirror.executor().after(pause, () -> attempt(draft, attempt + 1));
+                    mirror.executor().after(pause, () -> attempt(batch, attempt + 1));
                 });
     }
 

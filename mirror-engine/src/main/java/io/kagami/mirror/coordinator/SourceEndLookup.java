@@ -34,7 +34,7 @@ final class SourceEndLookup {
     }
 
     /** {@code then} runs once, with new figures for the partitions that lacked current ones and for which the source responded. */
-    void find(LocalTopic topic, List<StopReport> parts, Consumer<Map<MirrorPartition, StopFigures>> then) {
+    void find(List<LocalTopic> topics, List<StopReport> parts, Consumer<Map<MirrorPartition, StopFigures>> then) {
         List<StopReport> unknown = parts.stream()
                 .filter(part -> (part.before().figures().sourceEnd() < 0
                                 || !part.before().current())
@@ -53,9 +53,11 @@ final class SourceEndLookup {
         };
         AtomicInteger open = new AtomicInteger(unknown.size());
         mirror.executor().after(WAIT_MS, once);
+        Map<String, LocalTopic> byName = new HashMap<>();
+        topics.forEach(topic -> byName.put(topic.name(), topic));
         source.metadata(
-                List.of(topic.name()),
-                response -> unknown.forEach(part -> findOne(topic, part, figures -> {
+                unknown.stream().map(part -> part.id().topic()).distinct().toList(),
+                response -> unknown.forEach(part -> findOne(byName.get(part.id().topic()), part, figures -> {
                     figures.ifPresent(known -> found.put(part.id(), known));
                     if (open.decrementAndGet() == 0) {
                         once.run();

@@ -35,7 +35,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Runs stop commands: writes one metadata record for all topics of a command, and responds when each has its receipt. Used on the mirror's loop only. */
 final class StopCommands {
-    /** After this time without progress, the operation reports what is unfinished; the partitions continue to stop. */
+    /** After this time without progress, or longer for a large mirror, the operation reports what is unfinished; the partitions continue to stop. */
     private static final long IDLE_MS = 30_000;
 
     private static final long PROGRESS_MS = 1_000;
@@ -78,19 +78,23 @@ final class StopCommands {
             if (operation.request().isDryRun()) {
                 syncs.compareGroups(new StopDryRun(mirror, source, leaders, receipts, stop)::start);
             } else {
-                admit(stop, mirror.executor().elapsedMs() + ELECTION_MS);
+                admit(stop, mirror.executor().elapsedMs(), 0);
             }
         };
     }
 
-    private void admit(PendingStop stop, long deadlineMs) {
+    /** Each attempt requests all statuses again, because an earlier one proves nothing about a partition that has failed since. */
+    private void admit(PendingStop stop, long startedAtMs, long patienceMs) {
         StopRequest request = stop.request();
-        leaders.statuses(stop.selection().names(), statuses -> {
-            boolean waits = !stop.drains()
-                    && !request.permits().contains(Permit.FORCE)
-                    && statuses.all().anyMatch(PartitionStatus::isUnknown);
-            if (waits && mirror.executor().elapsedMs() < deadlineMs) {
-                mirror.executor().after(POLL_MS, () -> admit(stop, deadlineMs));
+        boolean forced = !stop.drains() && request.permits().contains(Permit.FORCE);
+        leaders.statuses(forced ? List.of() : stop.selection().names(), patienceMs, statuses -> {
+            boolean waits = !stop.drains() && statuses.all().anyMatch(PartitionStatus::isUnknown);
+            long leftMs = startedAtMs
+                    + ELECTION_MS
+                    + leaders.allowanceMs()
+                    - mirror.executor().elapsedMs();
+            if (waits && leftMs > 0) {
+                mirror.executor().after(leaders.pollMs(POLL_MS), () -> admit(stop, startedAtMs, leftMs));
                 return;
             }
             if (waits && !mirror.leadership().quorumProblem().isEmpty()) {
@@ -203,7 +207,7 @@ final class StopCommands {
         if (steps > stepsBefore) {
             operation.advance(State.STOPPING, finished, command.topics().size());
         }
-        if (operation.idleMs() >= IDLE_MS) {
+        if (operation.idleMs() >= IDLE_MS + 2 * leaders.allowanceMs()) {
             respond(command);
         } else if (waiting.contains(command)) {
             mirror.executor().after(PROGRESS_MS, () -> trackProgress(command, Math.max(steps, stepsBefore)));
@@ -243,7 +247,9 @@ final class StopCommands {
             return;
         }
         PendingStop stop = command.stop();
-        leaders.statuses(command.topics(), statuses -> {
+        List<String> unfinished =
+                command.topics().stream().filter(topic -> !isFinished(topic)).toList();
+        leaders.statuses(unfinished, statuses -> {
             command.topics().forEach(topic -> stop.add(result(topic, stop.operation(), statuses)));
             stop.finish(command.topics());
         });

@@ -37,7 +37,6 @@ import org.apache.kafka.common.protocol.Errors;
  * mirror's loop only.
  */
 final class TopicVerification {
-    private static final int TOPICS_AT_ONCE = 64;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -80,9 +79,9 @@ final class TopicVerification {
                 selection.names(),
                 // The destination is read before the source, so an intact source cannot appear to be behind.
                 metadata -> Windows.run(
-                        stopped,
-                        TOPICS_AT_ONCE,
-                        this::readStop,
+                        PartitionLeaders.batches(stopped),
+                        1,
+                        this::readStops,
                         () -> leaders.statuses(
                                 selection.names(),
                                 statuses -> EndOffsets.read(
@@ -94,8 +93,8 @@ final class TopicVerification {
                         "Nothing was compared, because the source cannot be read: " + Texts.reason(failure))));
     }
 
-    private void readStop(LocalTopic topic, Runnable next) {
-        leaders.stopReports(topic, reports -> {
+    private void readStops(List<LocalTopic> topics, Runnable next) {
+        leaders.stopReports(topics, reports -> {
             reports.stream()
                     .filter(report -> report.position() != null)
                     .forEach(report ->

@@ -3,7 +3,7 @@ package io.kagami.mirror.peer;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
-import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.FinalLog;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
@@ -49,9 +49,9 @@ public interface CoordinatorCalls {
     /** A source broker does not know the topic, which may have been deleted. */
     CompletionStage<Void> topicUnknown(String topic);
 
-    /** A stopping partition's log is final. It stays read-only until this completes, so that group offsets can be brought into its range. */
-    CompletionStage<Void> beforeWritable(PartitionStatus partition, long mirroredEnd);
+    /** The partitions stay read-only until this completes, so that group offsets can be brought into the ranges of their logs. */
+    CompletionStage<Void> beforeWritable(List<FinalLog> logs);
 
-    /** All partitions of the topic that the caller leads are writable. */
-    CompletionStage<Void> writable(String topic);
+    /** All partitions of these topics that the caller leads are writable. */
+    CompletionStage<Void> writable(List<String> topics);
 }

@@ -1,5 +1,6 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -9,7 +10,10 @@ import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -62,6 +66,37 @@ public interface LeaderCalls {
     /** Reads what the topic's stop left in each partition. */
     CompletionStage<List<StopReport>> stopReports(LocalTopic topic);
 
+    default CompletionStage<List<List<StopReport>>> stopReportsOfAll(List<LocalTopic> topics) {
+        return Tasks.all(topics.stream()
+                .map(topic -> stopReports(topic).toCompletableFuture())
+                .toList());
+    }
+
     /** Commits a group's offsets, except fenced ones, and returns the partitions that were committed. */
     CompletionStage<Set<At>> commit(String group, List<FencedOffset> offsets);
+
+    record Commit(String group, List<FencedOffset> offsets) {}
+
+    /** @param error null on success */
+    record CommitResult(Set<At> applied, String error) {
+        CommitResult plus(CommitResult other) {
+            Set<At> both = new HashSet<>(applied);
+            both.addAll(other.applied);
+            return new CommitResult(both, error == null ? other.error : error);
+        }
+
+        static CommitResult failed(Throwable failure) {
+            return new CommitResult(Set.of(), Texts.reason(Causes.of(failure)));
+        }
+    }
+
+    /** Returns a result for each commit, in the same order. */
+    default CompletionStage<List<CommitResult>> commitAll(List<Commit> commits) {
+        return Tasks.all(commits.stream()
+                .map(each -> commit(each.group(), each.offsets())
+                        .handle((applied, failure) ->
+                                failure == null ? new CommitResult(applied, null) : CommitResult.failed(failure))
+                        .toCompletableFuture())
+                .toList());
+    }
 }

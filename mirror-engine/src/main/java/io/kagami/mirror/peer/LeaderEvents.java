@@ -1,7 +1,9 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.mirror.Batcher;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.PartitionStatus;
 import java.util.HashSet;
 import java.util.List;
@@ -17,49 +19,70 @@ public final class LeaderEvents {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderEvents.class);
     private static final long TIMEOUT_MS = 60_000;
 
+    /** The partitions that begin to mirror within this time share one hint. */
+    private static final long ANNOUNCE_MS = 50;
+
     private final MirrorContext mirror;
     private final CoordinatorLink link;
     private final Runnable onMirroring;
-    /** Hints in flight; an equal one is not sent meanwhile. */
-    private final Set<List<String>> sending = new HashSet<>();
+    /** Topics whose hint is in flight; it is not sent again meanwhile. */
+    private final Set<String> unknown = new HashSet<>();
+
+    private boolean announcing;
+    private final Batcher<Stopping> stopping;
+    private final Batcher<String> writable;
+
+    private record Stopping(FinalLog log, Runnable proceed, Consumer<Throwable> failed) {}
 
     public LeaderEvents(MirrorContext mirror, CoordinatorLink link, Runnable onMirroring) {
         this.mirror = mirror;
         this.link = link;
         this.onMirroring = onMirroring;
+        this.stopping = new Batcher<>(mirror.executor(), this::sendStopping);
+        this.writable =
+                new Batcher<>(mirror.executor(), topics -> hint(coordinator -> coordinator.writable(topics), () -> {}));
     }
 
     public void mirroringStarted() {
         onMirroring.run();
-        hint(List.of("mirroring"), CoordinatorCalls::mirroringStarted);
+        if (!announcing) {
+            announcing = true;
+            mirror.executor()
+                    .after(ANNOUNCE_MS, () -> hint(CoordinatorCalls::mirroringStarted, () -> announcing = false));
+        }
     }
 
     public void topicUnknown(String topic) {
-        hint(List.of("unknown", topic), coordinator -> coordinator.topicUnknown(topic));
+        if (unknown.add(topic)) {
+            hint(coordinator -> coordinator.topicUnknown(topic), () -> unknown.remove(topic));
+        }
     }
 
     public void writable(String topic) {
-        hint(List.of("writable", topic), coordinator -> coordinator.writable(topic));
+        writable.add(topic);
     }
 
     /** A lost hint only delays what the coordinator also does periodically. */
-    private void hint(List<String> key, Function<CoordinatorCalls, CompletionStage<Void>> event) {
-        if (sending.add(key)) {
-            mirror.onLoop(link.call(TIMEOUT_MS, true, event), done -> sending.remove(key), failure -> {
-                sending.remove(key);
-                LOG.atDebug()
-                        .addKeyValue("mirror", mirror.name())
-                        .addKeyValue("reason", Texts.reason(failure))
-                        .log("An event did not reach the coordinator");
-            });
-        }
+    private void hint(Function<CoordinatorCalls, CompletionStage<Void>> event, Runnable ended) {
+        mirror.onLoop(link.call(TIMEOUT_MS, true, event), done -> ended.run(), failure -> {
+            ended.run();
+            LOG.atDebug()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("reason", Texts.reason(failure))
+                    .log("An event did not reach the coordinator");
+        });
     }
 
     public void beforeWritable(
             PartitionStatus partition, long mirroredEnd, Runnable proceed, Consumer<Throwable> failed) {
+        stopping.add(new Stopping(FinalLog.of(partition, mirroredEnd), proceed, failed));
+    }
+
+    private void sendStopping(List<Stopping> batch) {
+        List<FinalLog> logs = batch.stream().map(Stopping::log).toList();
         mirror.onLoop(
-                link.call(TIMEOUT_MS, true, coordinator -> coordinator.beforeWritable(partition, mirroredEnd)),
-                done -> proceed.run(),
-                failed);
+                link.call(TIMEOUT_MS, true, coordinator -> coordinator.beforeWritable(logs)),
+                done -> batch.forEach(each -> mirror.executor().post(each.proceed())),
+                failure -> batch.forEach(each -> each.failed().accept(failure)));
     }
 }

@@ -3,12 +3,14 @@ package io.kagami.mirror.peer;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Moment;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.peer.LeaderCalls.Commit;
+import io.kagami.mirror.peer.LeaderCalls.CommitResult;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.PartitionStatus;
@@ -18,6 +20,7 @@ import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -30,6 +33,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongUnaryOperator;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -40,13 +44,22 @@ import org.apache.kafka.common.protocol.Errors;
  * does not report is unknown, never absent.
  */
 public final class PartitionLeaders {
-    /** For what a node has in memory. Describe waits this long for one that hangs. */
+    /** For what a node has in memory. Describe waits this long for one that hangs, and longer for a large mirror. */
     private static final long STATUS_TIMEOUT_MS = 3_000;
     /** For what needs the source, a disk or another coordinator. */
     private static final long WORK_TIMEOUT_MS = 60_000;
 
+    /** Describe must respond before the CLI's request timeout. */
+    private static final long DESCRIBE_TIMEOUT_MAX_MS = 15_000;
+
+    private static final long ALLOWANCE_MAX_MS = 30_000;
+    private static final int REPORTS_PER_BATCH = 1_000;
+
     private final MirrorContext mirror;
     private final MirrorPeers peers;
+
+    /** The most partitions whose statuses were requested at once, which stands for the size of the mirror. */
+    private int partitionsMax;
 
     /** @param failure null if there is a value */
     private record Response<T>(int node, List<MirrorPartition> partitions, T value, Throwable failure) {
@@ -118,21 +131,46 @@ public final class PartitionLeaders {
         return partitions.stream().map(MirrorPartition::topic).distinct().toList();
     }
 
+    /** What a timeout adds for the work that a busy leader may have queued: a millisecond for each partition. */
+    public long allowanceMs() {
+        return Math.min(partitionsMax, ALLOWANCE_MAX_MS);
+    }
+
+    /** The pause of a loop that polls statuses. It grows with the mirror, so that polling takes a bounded share of the CPU. */
+    public long pollMs(long minimumMs) {
+        return Math.max(minimumMs, allowanceMs() / 10);
+    }
+
     public void statuses(Collection<String> topics, Consumer<StatusSnapshot> then) {
-        statuses(topics, List.of(), then);
+        statuses(topics, 0, then);
+    }
+
+    /** @param patienceMs a slow leader gets at least this long */
+    public void statuses(Collection<String> topics, long patienceMs, Consumer<StatusSnapshot> then) {
+        statuses(topics, List.of(), usualMs -> Math.max(usualMs, patienceMs), then);
     }
 
     /** Also gets the notes of brokers that lead none of the partitions: they must be able to connect before they are elected. */
     public void statusesOfAllBrokers(Collection<String> topics, Consumer<StatusSnapshot> then) {
-        statuses(topics, mirror.leadership().otherBrokers(), then);
+        statuses(
+                topics,
+                mirror.leadership().otherBrokers(),
+                usualMs -> Math.min(usualMs, DESCRIBE_TIMEOUT_MAX_MS),
+                then);
     }
 
-    private void statuses(Collection<String> topics, List<Integer> alsoNodes, Consumer<StatusSnapshot> then) {
+    private void statuses(
+            Collection<String> topics,
+            List<Integer> alsoNodes,
+            LongUnaryOperator timeoutMs,
+            Consumer<StatusSnapshot> then) {
+        List<MirrorPartition> partitions = partitionsOf(topics);
+        partitionsMax = Math.max(partitionsMax, partitions.size());
         Moment start = Moment.now(mirror.executor());
         call(
-                partitionsOf(topics),
+                partitions,
                 alsoNodes,
-                STATUS_TIMEOUT_MS,
+                timeoutMs.applyAsLong(STATUS_TIMEOUT_MS + allowanceMs()),
                 (peer, led) -> clockAheadMs(peer, start)
                         .thenCombine(peer.statuses(topicsOf(led)), (aheadMs, statuses) -> statuses.earlierBy(aheadMs)),
                 responses -> then.accept(merge(responses).earlierBy(-start.clockJumpMs(mirror.executor()))));
@@ -230,39 +268,73 @@ public final class PartitionLeaders {
                         .reduce(TruncationPreview.NOTHING, TruncationPreview::plus)));
     }
 
-    public void stopReports(LocalTopic topic, Consumer<List<StopReport>> then) {
+    /** Splits topics into batches for {@link #stopReports}. */
+    public static List<List<LocalTopic>> batches(List<LocalTopic> topics) {
+        return Windows.split(topics, REPORTS_PER_BATCH, REPORTS_PER_BATCH, LocalTopic::partitions);
+    }
+
+    /** Omits the partitions whose leaders do not respond. */
+    public void stopReports(List<LocalTopic> topics, Consumer<List<StopReport>> then) {
         call(
-                mirror.partitionsOf(topic),
+                topics.stream()
+                        .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                        .toList(),
                 WORK_TIMEOUT_MS,
-                (peer, led) -> peer.stopReports(topic),
+                (peer, led) -> {
+                    Set<String> names = new HashSet<>(topicsOf(led));
+                    return peer.stopReportsOfAll(topics.stream()
+                            .filter(topic -> names.contains(topic.name()))
+                            .toList());
+                },
                 responses -> then.accept(responses.stream()
                         .filter(response -> response.failure() == null)
                         .flatMap(response -> {
-                            Set<MirrorPartition> led = Set.copyOf(response.partitions());
-                            return response.value().stream().filter(report -> led.contains(report.id()));
+                            Set<MirrorPartition> led = new HashSet<>(response.partitions());
+                            return response.value().stream()
+                                    .flatMap(List::stream)
+                                    .filter(report -> led.contains(report.id()));
                         })
                         .toList()));
     }
 
-    public void commit(
-            String group, List<FencedOffset> offsets, Consumer<Set<At>> applied, Consumer<Throwable> failed) {
-        Map<MirrorPartition, FencedOffset> byPartition = new HashMap<>();
-        offsets.forEach(offset -> byPartition.put(offset.partition(), offset));
+    /** @param then gets a result for each commit, in the same order; a commit has failed if it has on any node */
+    public void commit(List<Commit> commits, Consumer<List<CommitResult>> then) {
         call(
-                offsets.stream().map(FencedOffset::partition).toList(),
+                commits.stream()
+                        .flatMap(commit -> commit.offsets().stream())
+                        .map(FencedOffset::partition)
+                        .distinct()
+                        .toList(),
                 WORK_TIMEOUT_MS,
-                (peer, led) ->
-                        peer.commit(group, led.stream().map(byPartition::get).toList()),
+                (peer, led) -> peer.commitAll(List.copyOf(share(commits, led).values())),
                 responses -> {
-                    Set<At> committed = new HashSet<>();
-                    for (Response<Set<At>> response : responses) {
-                        if (response.failure() != null) {
-                            failed.accept(response.failure());
-                            return;
+                    List<CommitResult> results =
+                            new ArrayList<>(Collections.nCopies(commits.size(), new CommitResult(Set.of(), null)));
+                    for (Response<List<CommitResult>> response : responses) {
+                        int next = 0;
+                        for (int index : share(commits, response.partitions()).keySet()) {
+                            CommitResult part = response.failure() == null
+                                    ? response.value().get(next++)
+                                    : CommitResult.failed(response.failure());
+                            results.set(index, results.get(index).plus(part));
                         }
-                        committed.addAll(response.value());
                     }
-                    applied.accept(committed);
+                    then.accept(results);
                 });
+    }
+
+    /** The parts of the commits that concern these partitions, by their position in the list. */
+    private static Map<Integer, Commit> share(List<Commit> commits, List<MirrorPartition> partitions) {
+        Set<MirrorPartition> led = new HashSet<>(partitions);
+        Map<Integer, Commit> parts = new TreeMap<>();
+        for (int i = 0; i < commits.size(); i++) {
+            List<FencedOffset> offsets = commits.get(i).offsets().stream()
+                    .filter(offset -> led.contains(offset.partition()))
+                    .toList();
+            if (!offsets.isEmpty()) {
+                parts.put(i, new Commit(commits.get(i).group(), offsets));
+            }
+        }
+        return parts;
     }
 }

@@ -3,11 +3,14 @@ package io.kagami.mirror.ports;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorLoss;
+import io.kagami.protocol.platform.Tasks;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
 
 /** What was lost, and what every stop left behind; append-only. Stages complete when the entry is on disk. */
 public interface LossLedger {
@@ -19,6 +22,25 @@ public interface LossLedger {
 
     /** One per (topic id, stop id); the stage completes with the one that counts, the first. */
     CompletionStage<Receipt> add(Receipt receipt);
+
+    /** The identity of a receipt. */
+    record Stop(Uuid topicId, long stopId) {
+        public static Stop of(Receipt receipt) {
+            return new Stop(receipt.topicId(), receipt.stopId());
+        }
+    }
+
+    /** As {@link #add(Receipt)} for distinct stops. The results are in any order, and may lack their group offsets. */
+    default CompletionStage<List<Receipt>> addAll(List<Receipt> receipts) {
+        return Tasks.all(receipts.stream()
+                .map(receipt -> add(receipt).toCompletableFuture())
+                .toList());
+    }
+
+    /** The stored receipts of these stops, without their group offsets. A ledger may omit any, because adding a receipt also returns the stored one. */
+    default CompletionStage<List<Receipt>> receipts(List<Stop> stops) {
+        return CompletableFuture.completedFuture(List.of());
+    }
 
     /** Number of entries that a mirror has; kinds without any are left out. Never blocks. */
     Map<LedgerEntry.Kind, Long> count(String mirror);

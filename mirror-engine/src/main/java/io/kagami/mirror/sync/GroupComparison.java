@@ -46,7 +46,7 @@ public final class GroupComparison {
      * @param offset on the destination, or -1
      * @param last null if no offset was read from the source
      * @param difference null if there is none, or if the group is not selected
-     * @param atLogStart whether the offset is not above the destination's log start offset
+     * @param atLogStart whether an offset that differs from the source's is not above the destination's log start offset
      */
     public record Row(
             String group,
@@ -88,10 +88,23 @@ public final class GroupComparison {
         attempt(() -> mirror.groups().standings(ids.keySet()), failed)
                 .ifPresent(standings -> mirror.onLoop(
                         standings,
-                        groups -> leaders.statuses(ids.keySet(), statuses -> attempt(
-                                        () -> remember(ids, rows(ids, groups, statuses.byPartition())), failed)
-                                .ifPresent(done)),
+                        groups -> attempt(() -> needingLogs(ids, groups), failed)
+                                .ifPresent(names -> leaders.statuses(names, statuses -> attempt(
+                                                () -> remember(ids, rows(ids, groups, statuses.byPartition())), failed)
+                                        .ifPresent(done))),
                         failed));
+    }
+
+    /** Only an offset that differs from the source's is judged by the range of its log. */
+    private Set<String> needingLogs(Map<String, Uuid> ids, Map<String, Standing> groups) {
+        Set<String> topics = new HashSet<>();
+        groups.forEach((group, standing) -> standing.offsets().forEach((at, committed) -> {
+            SyncedOffset last = synced.get(new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition()));
+            if (last != null && last.sourceOffset() != committed.offset()) {
+                topics.add(at.topic());
+            }
+        }));
+        return topics;
     }
 
     private <T> Optional<T> attempt(Supplier<T> step, Consumer<Throwable> failed) {

@@ -4,19 +4,17 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.GroupRules;
 import io.kagami.mirror.core.GroupRules.There;
-import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
-import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.status.FencedOffset;
-import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.FinalLog;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -27,12 +25,12 @@ import org.apache.kafka.common.Uuid;
  * is reported in the receipt and does not block the failover. Used on the mirror's loop only.
  */
 final class OffsetClamp {
-    private record Request(PartitionStatus part, long mirroredEnd, Runnable done) {}
+    private record Request(List<FinalLog> logs, Runnable done) {}
 
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
     private final SyncedGroups synced;
-    private final Map<At, Request> waiting = new LinkedHashMap<>();
+    private final List<Request> waiting = new ArrayList<>();
     private final Map<String, String> failures = new HashMap<>();
     private boolean running;
 
@@ -42,13 +40,14 @@ final class OffsetClamp {
         this.synced = synced;
     }
 
-    /** Replaces a waiting request for the same partition. */
-    void clamp(PartitionStatus part, long mirroredEnd, Runnable done) {
-        if (!synced.has(part.id().topicId())) {
+    void clamp(List<FinalLog> logs, Runnable done) {
+        List<FinalLog> withGroups =
+                logs.stream().filter(log -> synced.has(log.id().topicId())).toList();
+        if (withGroups.isEmpty()) {
             done.run();
             return;
         }
-        waiting.put(part.at(), new Request(part, mirroredEnd, done));
+        waiting.add(new Request(withGroups, done));
         mirror.executor().post(this::next);
     }
 
@@ -58,14 +57,18 @@ final class OffsetClamp {
             return;
         }
         running = true;
-        Map<At, Request> requests = new LinkedHashMap<>(waiting);
+        List<Request> requests = List.copyOf(waiting);
         waiting.clear();
+        // A former leader's request can arrive after its successor's, so neither replaces the other.
+        Map<At, List<FinalLog>> logs = new HashMap<>();
         Map<String, Uuid> topics = new HashMap<>();
-        requests.forEach(
-                (at, request) -> topics.put(at.topic(), request.part().id().topicId()));
+        requests.stream().flatMap(request -> request.logs().stream()).distinct().forEach(log -> {
+            logs.computeIfAbsent(log.at(), at -> new ArrayList<>()).add(log);
+            topics.put(log.id().topic(), log.id().topicId());
+        });
         Runnable done = () -> {
             running = false;
-            requests.values().forEach(request -> request.done().run());
+            requests.forEach(request -> request.done().run());
             next();
         };
         Consumer<Throwable> failed = failure -> {
@@ -79,10 +82,9 @@ final class OffsetClamp {
                     // Once for each group: matching the longest ID takes milliseconds.
                     Map<String, Boolean> selected = new HashMap<>();
                     topics.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
-                        Request request = requests.get(new At(topic, key.partition()));
-                        if (request != null) {
+                        for (FinalLog log : logs.getOrDefault(new At(topic, key.partition()), List.of())) {
                             decide(
-                                    request,
+                                    log,
                                     key.group(),
                                     selected.computeIfAbsent(
                                             key.group(), mirror.config().syncs().groups()::matches),
@@ -98,26 +100,23 @@ final class OffsetClamp {
     }
 
     private void decide(
-            Request request,
+            FinalLog part,
             String group,
             boolean selected,
             Standing standing,
             SyncedOffset last,
             OffsetCommits commits) {
-        PartitionStatus part = request.part();
         Committed current = standing.offsets().get(part.at());
         if (current == null) {
             return;
         }
-        Position log = part.log().orElse(null);
+        GroupRules.Log log = part.range().orElse(null);
         if (log == null) {
             failures.put(part.id().topic(), "the log of partition " + part.id().partition() + " is offline");
             return;
         }
-        boolean follows =
-                !standing.subscribed().contains(part.id().topic()) && !Lifecycle.neverAligned(part.state()) && selected;
-        long offset =
-                GroupRules.atStop(last, current.offset(), follows, request.mirroredEnd(), FencedOffset.range(log));
+        boolean follows = !standing.subscribed().contains(part.id().topic()) && !part.neverAligned() && selected;
+        long offset = GroupRules.atStop(last, current.offset(), follows, part.mirroredEnd(), log);
         if (offset != current.offset()) {
             There original = new There(current.offset(), current.leaderEpoch(), current.metadata());
             // If a client commits in the meantime, its offset stays.

@@ -1,8 +1,9 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
+import io.kagami.mirror.peer.LeaderCalls.Commit;
+import io.kagami.mirror.peer.LeaderCalls.CommitResult;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.protocol.LongNames;
@@ -22,6 +23,7 @@ final class OffsetCommits {
     private static final int OFFSETS_PER_COMMIT = 500;
     private static final int COMMITS_IN_FLIGHT = 500;
     private static final int TEXT_BYTES_PER_COMMIT = 1 << 20;
+    private static final int TEXT_BYTES_IN_FLIGHT = 8 << 20;
 
     /** A commit covers one topic, so that its failure affects no other. */
     private record Target(String group, String topic) {}
@@ -54,27 +56,38 @@ final class OffsetCommits {
                 .flatMap(
                         all -> Windows.split(all, OFFSETS_PER_COMMIT, TEXT_BYTES_PER_COMMIT, Entry::textBytes).stream())
                 .toList();
-        Windows.run(commits, COMMITS_IN_FLIGHT, (commit, next) -> commit(commit, failed, next), done);
+        Windows.run(
+                Windows.split(commits, COMMITS_IN_FLIGHT, TEXT_BYTES_IN_FLIGHT, commit -> commit.stream()
+                        .mapToInt(Entry::textBytes)
+                        .sum()),
+                1,
+                (batch, next) -> leaders.commit(
+                        batch.stream().map(OffsetCommits::request).toList(), results -> {
+                            for (int i = 0; i < batch.size(); i++) {
+                                onResult(batch.get(i), results.get(i), failed);
+                            }
+                            next.run();
+                        }),
+                done);
     }
 
-    private void commit(List<Entry> commit, BiConsumer<String, String> failed, Runnable next) {
-        Entry first = commit.get(0);
-        leaders.commit(
-                first.group(),
-                commit.stream().map(Entry::change).toList(),
-                applied -> {
-                    mirror.meters().groupOffsets(applied.size());
-                    commit.forEach(entry ->
-                            report(entry, applied.contains(entry.change().at())));
-                    next.run();
-                },
-                failure -> {
-                    failed.accept(
-                            first.change().partition().topic(),
-                            "the offsets of group " + Printable.of(first.group())
-                                    + " could not be committed on the destination: " + Texts.reason(failure));
-                    next.run();
-                });
+    private static Commit request(List<Entry> commit) {
+        return new Commit(
+                commit.get(0).group(), commit.stream().map(Entry::change).toList());
+    }
+
+    private void onResult(List<Entry> commit, CommitResult result, BiConsumer<String, String> failed) {
+        if (result.error() == null) {
+            mirror.meters().groupOffsets(result.applied().size());
+            commit.forEach(entry ->
+                    report(entry, result.applied().contains(entry.change().at())));
+        } else {
+            Entry first = commit.get(0);
+            failed.accept(
+                    first.change().partition().topic(),
+                    "the offsets of group " + Printable.of(first.group())
+                            + " could not be committed on the destination: " + result.error());
+        }
     }
 
     private void report(Entry entry, boolean applied) {

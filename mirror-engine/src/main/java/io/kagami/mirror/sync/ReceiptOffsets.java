@@ -31,7 +31,9 @@ final class ReceiptOffsets {
 
     void read(LocalTopic topic, Consumer<List<Row>> done) {
         waiting.add(new Request(topic, done));
-        next();
+        if (waiting.size() == 1) {
+            loop.execute(this::next);
+        }
     }
 
     private void next() {

@@ -9,7 +9,7 @@ import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.FinalLog;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
@@ -117,9 +117,9 @@ public final class Syncs {
         groupSync.forget(topic);
     }
 
-    /** Brings the synced offsets of a stopping partition into the range of its log. */
-    public void clampOffsets(PartitionStatus partition, long mirroredEnd, Runnable done) {
-        clamp.clamp(partition, mirroredEnd, done);
+    /** Brings the synced offsets of stopping partitions into the ranges of their logs. */
+    public void clampOffsets(List<FinalLog> logs, Runnable done) {
+        clamp.clamp(logs, done);
     }
 
     private static long groupsEveryMs(MirrorContext mirror) {

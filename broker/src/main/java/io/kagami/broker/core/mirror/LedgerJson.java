@@ -45,7 +45,11 @@ public final class LedgerJson {
     }
 
     public static String identity(Receipt receipt) {
-        return String.join("/", RECEIPT, receipt.topicId().toString(), Long.toString(receipt.stopId()));
+        return receiptIdentity(receipt.topicId(), receipt.stopId());
+    }
+
+    public static String receiptIdentity(Uuid topicId, long stopId) {
+        return String.join("/", RECEIPT, topicId.toString(), Long.toString(stopId));
     }
 
     /** Whether a key is of a receipt; else it is of an entry. */

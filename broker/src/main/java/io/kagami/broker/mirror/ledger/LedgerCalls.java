@@ -4,6 +4,7 @@ import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
@@ -25,8 +26,11 @@ public interface LedgerCalls {
 
     CompletionStage<Void> takeBack(int sender, LedgerEntry entry, long nowMs);
 
-    /** Completes with the JSON of the stop's first receipt. */
-    CompletionStage<String> addReceipt(String json);
+    /** Takes the JSON of receipts by identity, and completes with the identities that already had another one. */
+    CompletionStage<Set<String>> addReceipts(Map<String, String> receipts);
+
+    /** The offsets of the records that have these identities, if any. */
+    CompletionStage<List<Long>> locate(Set<String> identities);
 
     CompletionStage<Counts> count(String mirror);
 

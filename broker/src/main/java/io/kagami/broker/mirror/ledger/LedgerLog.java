@@ -33,10 +33,13 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -271,7 +274,13 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
     @Override
     public CompletionStage<String> addEntry(int sender, LedgerEntry entry) {
-        return add(LedgerJson.identity(entry), LedgerJson.write(entry), entry, () -> requireLeader(sender, entry));
+        String text = LedgerJson.write(entry);
+        Shard<Adds, Index> shard = shards.get(0);
+        return shard.submit(adds -> {
+                    requireLeader(sender, entry);
+                    return adds.add(LedgerJson.identity(entry), text, entry);
+                })
+                .thenApply(found -> found.text() != null ? found.text() : textAt(shard.partition(), found));
     }
 
     private void requireLeader(int sender, LedgerEntry entry) {
@@ -284,18 +293,25 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<String> addReceipt(String json) {
-        return add(LedgerJson.identity(LedgerJson.readReceipt(json)), json, null, () -> {});
+    public CompletionStage<Set<String>> addReceipts(Map<String, String> receipts) {
+        return shards.get(0).submit(adds -> {
+            Set<String> known = new HashSet<>();
+            receipts.forEach((identity, text) -> {
+                if (!text.equals(adds.add(identity, text, null).text())) {
+                    known.add(identity);
+                }
+            });
+            return known;
+        });
     }
 
-    /** @param check runs on the log's loop, and may throw a refusal */
-    private CompletionStage<String> add(String identity, String text, LedgerEntry entryOrNull, Runnable check) {
-        Shard<Adds, Index> shard = shards.get(0);
-        return shard.submit(adds -> {
-                    check.run();
-                    return adds.add(identity, text, entryOrNull);
-                })
-                .thenApply(found -> found.text() != null ? found.text() : textAt(shard.partition(), found));
+    @Override
+    public CompletionStage<List<Long>> locate(Set<String> identities) {
+        return shards.get(0).submit(adds -> identities.stream()
+                .map(identity -> adds.index.offsets.get(hash(identity)))
+                .filter(Objects::nonNull)
+                .map(Stored::offset)
+                .toList());
     }
 
     /** A former leader's entry stays, because its successor may have made the same truncation. */

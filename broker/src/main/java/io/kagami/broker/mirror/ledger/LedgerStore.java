@@ -14,13 +14,21 @@ import io.kagami.mirror.ports.LossLedger;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.platform.Tasks;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /** The loss ledger as this broker uses it, wherever the leader of {@code __mirror_ledger} is. Thread-safe. */
@@ -71,7 +79,67 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
 
     @Override
     public CompletionStage<Receipt> add(Receipt receipt) {
-        return write(ledger -> ledger.addReceipt(LedgerJson.write(receipt))).thenApply(LedgerJson::readReceipt);
+        return add(List.of(receipt), UnaryOperator.identity()).thenApply(first -> first.get(0));
+    }
+
+    /** @param abridge reduces an earlier receipt to what the caller needs */
+    private CompletionStage<List<Receipt>> add(List<Receipt> receipts, UnaryOperator<Receipt> abridge) {
+        Map<String, String> texts = new LinkedHashMap<>();
+        receipts.forEach(receipt -> texts.put(LedgerJson.identity(receipt), LedgerJson.write(receipt)));
+        return write(ledger -> ledger.addReceipts(texts))
+                .thenCompose(known -> find(known, abridge).thenApply(earlier -> {
+                    if (earlier.size() < known.size()) {
+                        throw new IllegalStateException("an earlier receipt in " + topic.name() + " cannot be read");
+                    }
+                    return Stream.concat(
+                                    earlier.stream(),
+                                    receipts.stream().filter(receipt -> !known.contains(LedgerJson.identity(receipt))))
+                            .toList();
+                }));
+    }
+
+    @Override
+    public CompletionStage<List<Receipt>> addAll(List<Receipt> receipts) {
+        return add(receipts, Receipt::withoutGroups);
+    }
+
+    @Override
+    public CompletionStage<List<Receipt>> receipts(List<Stop> stops) {
+        return find(
+                stops.stream()
+                        .map(stop -> LedgerJson.receiptIdentity(stop.topicId(), stop.stopId()))
+                        .collect(Collectors.toSet()),
+                Receipt::withoutGroups);
+    }
+
+    private CompletionStage<List<Receipt>> find(Set<String> identities, UnaryOperator<Receipt> abridge) {
+        if (identities.isEmpty() || topic.partitions() == 0) {
+            return CompletableFuture.completedFuture(List.of());
+        }
+        Map<String, Receipt> found = new LinkedHashMap<>();
+        return router.call(0, ledger -> ledger.locate(identities))
+                .thenCompose(offsets -> scan(new TreeSet<>(offsets), 0, receipt -> {
+                    String identity = LedgerJson.identity(receipt);
+                    if (identities.contains(identity)) {
+                        found.putIfAbsent(identity, abridge.apply(receipt));
+                    }
+                }))
+                .thenApply(done -> List.copyOf(found.values()));
+    }
+
+    /** Reads the pages that have these offsets, one at a time. */
+    private CompletionStage<Void> scan(NavigableSet<Long> offsets, long fromOffset, Consumer<Receipt> each) {
+        Long next = fromOffset < 0 ? null : offsets.ceiling(fromOffset);
+        if (next == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return read(next, true)
+                .thenComposeAsync(
+                        page -> {
+                            page.lines().forEach(line -> each.accept(LedgerJson.readReceipt(line.text())));
+                            return scan(offsets, page.nextOffset(), each);
+                        },
+                        Tasks.blocking("ledger-read"));
     }
 
     @Override
