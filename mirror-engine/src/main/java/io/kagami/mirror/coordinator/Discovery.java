@@ -61,6 +61,10 @@ final class Discovery {
     private MirrorExecutor.Cancel timer = () -> {};
     private boolean running;
     private boolean again;
+
+    /** An early refresh is scheduled, which further hints must not postpone. */
+    private boolean suspecting;
+
     private int failures;
     private boolean closed;
     private boolean creating;
@@ -77,8 +81,9 @@ final class Discovery {
         this.unmirrored = new UnmirroredTopics(mirror.name());
     }
 
-    /** Starts a round now, or directly after the running one. */
+    /** Starts a round now, or soon after the running one. */
     void run() {
+        suspecting = false;
         if (closed) {
             return;
         }
@@ -134,12 +139,14 @@ final class Discovery {
 
     /** Schedules an early refresh, because a source broker does not know the topic. */
     void suspect(String topic) {
-        if (!missing.containsKey(topic)) {
-            schedule(RETRY_INITIAL_MS);
+        if (!missing.containsKey(topic) && !suspecting) {
+            schedule(leaders.pollMs(RETRY_INITIAL_MS));
+            suspecting = true;
         }
     }
 
     private void schedule(long delayMs) {
+        suspecting = false;
         timer.cancel();
         timer = mirror.executor().after(delayMs, this::run);
     }
@@ -225,7 +232,7 @@ final class Discovery {
         LeftOutRanges.store(mirror, leaders);
         if (again) {
             again = false;
-            next = 0;
+            next = Math.min(next, leaders.pollMs(0));
         }
         schedule(next);
     }

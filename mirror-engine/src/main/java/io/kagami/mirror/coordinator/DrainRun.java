@@ -90,7 +90,7 @@ final class DrainRun {
     void start() {
         long timeoutMs = deadlineMs - mirror.executor().elapsedMs();
         // Requests to a source that hangs take longer than these timers.
-        mirror.executor().after(timeoutMs + Drain.STILL_MS, () -> {
+        mirror.executor().after(timeoutMs + Drain.STILL_MS + leaders.pollMs(0), () -> {
             if (state.step() == Step.WAIT) {
                 enter(state.abandoned());
             }

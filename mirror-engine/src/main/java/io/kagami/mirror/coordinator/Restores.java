@@ -82,7 +82,7 @@ final class Restores {
             }
             caughtUp.removeIf(topic -> !mirror.cluster().topic(topic.name()).equals(Optional.of(topic)));
             if (caughtUp.isEmpty()) {
-                mirror.executor().after(POLL_MS, this::poll);
+                mirror.executor().after(leaders.pollMs(POLL_MS), this::poll);
             } else {
                 changes.undo(names(caughtUp), problems -> finish(caughtUp, problems));
             }

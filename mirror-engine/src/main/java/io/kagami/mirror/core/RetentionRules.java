@@ -105,8 +105,8 @@ public final class RetentionRules {
     /** The overrides that restore the values of the last sync after a broker default has changed. */
     public static Map<String, String> pins(DestinationConfigs topic, Map<String, String> synced) {
         Map<String, String> pins = new TreeMap<>(synced);
-        pins.keySet().removeIf(topic.excluded().or(topic.overrides()::containsKey));
         pins.entrySet().removeIf(pin -> pin.getValue().equals(topic.value(pin.getKey())));
+        pins.keySet().removeIf(topic.excluded().or(topic.overrides()::containsKey));
         return pins;
     }
 }

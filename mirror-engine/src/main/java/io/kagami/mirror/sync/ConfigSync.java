@@ -3,12 +3,14 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.ConfigRules.Action;
 import io.kagami.mirror.core.ConfigRules.Change;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.core.RetentionRules;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceConfigs.Problem;
@@ -25,12 +27,13 @@ import java.util.Collection;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -43,6 +46,10 @@ public final class ConfigSync {
     private static final Logger LOG = LoggerFactory.getLogger(ConfigSync.class);
     private static final int NOTES_MAX = 50;
     private static final int PROBLEMS_MAX = 5;
+    private static final int CHANGES_IN_FLIGHT = 128;
+
+    /** Up to this many topics, an early round reads them all. */
+    private static final int FEW_TOPICS = 20;
 
     static final String HELD = "CONFIG_HELD";
 
@@ -50,8 +57,23 @@ public final class ConfigSync {
     private final SourceCluster source;
     private final SourceConfigs configs;
     private final SyncTimer timer;
-    /** Of the last round. */
-    private List<Problem> problems = List.of();
+    /** Of the last round, by topic; the key is empty for those that concern all. */
+    private Map<Optional<String>, List<Problem>> problems = Map.of();
+
+    /** The topics as the last round saw them. A command or a recreation makes a topic new again. */
+    private Set<LocalTopic> seen = Set.of();
+
+    /** What, apart from its name, decides how a topic compares with the source's. Most topics of a large mirror agree in it. */
+    private record Inputs(
+            Map<String, String> overrides,
+            Optional<EffectiveConfigs> source,
+            boolean denied,
+            boolean active,
+            boolean restoring,
+            boolean startHeld) {}
+
+    /** @param cleaning the values by which the topic may be cleaned, if it may */
+    private record Assessment(Optional<Map<String, String>> cleaning, int held) {}
     /** Topics whose held changes an operator has accepted; taken by the next round. */
     private final Set<String> accepted = new HashSet<>();
     /** Topics whose log start is held; a round stores that as a marker. */
@@ -72,7 +94,13 @@ public final class ConfigSync {
 
     void coordinate(boolean wanted) {
         coordinating = wanted;
+        rereadAll();
         cleaningValues.clear();
+    }
+
+    /** The next round covers all topics, even if it is an early one. */
+    void rereadAll() {
+        seen = Set.of();
     }
 
     /** Schedules an early round, which starts the periodic ones. */
@@ -99,20 +127,24 @@ public final class ConfigSync {
 
     /** What the last round could not do for these topics. */
     List<String> problems(Collection<String> topics) {
-        return problems.stream()
-                .filter(each -> each.topic() == null || topics.contains(each.topic()))
+        return Stream.concat(topics.stream().distinct().map(Optional::of), Stream.of(Optional.<String>empty()))
+                .flatMap(topic -> problems.getOrDefault(topic, List.of()).stream())
                 .map(Problem::toString)
                 .toList();
     }
 
     /** The configs of the topic that are not known to equal the source's. Also valid after the topic has stopped. */
     public List<Notice> differences(String topic) {
-        DestinationConfigs destination = destination(topic);
+        return differences(topic, inputs(topic));
+    }
+
+    private List<Notice> differences(String topic, Inputs inputs) {
+        DestinationConfigs destination = mirror.destinationConfigs(inputs.overrides());
         List<Notice> differences = new ArrayList<>();
-        boolean active = isActive(topic);
-        if (configs.isDenied(topic)) {
+        boolean active = inputs.active();
+        if (inputs.denied()) {
             differences.add((active ? StatusCode.CONFIGS_DENIED : StatusCode.CONFIGS_WERE_DENIED).of());
-        } else if (configs.last(topic).isEmpty()) {
+        } else if (inputs.source().isEmpty()) {
             differences.add(StatusCode.CONFIGS_NOT_READ.of());
         }
         List<String> placeholders = RetentionRules.placeholderKeys(destination).stream()
@@ -125,22 +157,24 @@ public final class ConfigSync {
         Function<String, Notice> held = change -> active
                 ? StatusCode.CONFIG_HELD.of(mirror.name(), topic, change)
                 : StatusCode.CONFIG_NOT_APPLIED.of(change);
-        configs.last(topic).ifPresent(last -> differences.addAll(destination.differences(last, accepts(topic), held)));
-        if (isStartHeld(topic)) {
+        inputs.source()
+                .ifPresent(last ->
+                        differences.addAll(destination.differences(last, inputs.restoring() || acceptsAll(), held)));
+        if (inputs.startHeld()) {
             differences.add(held.apply("the deletion of records that the source removed after a retention change"));
         }
         return differences.stream().map(notice -> notice.map(Printable::text)).toList();
     }
 
-    /** Whether the source's configs of the topic have been read, and still may be. */
-    boolean isKnown(String topic) {
-        return configs.last(topic).isPresent() && !configs.isDenied(topic);
-    }
-
     /** Topics with the same difference share a notice. */
     List<Notice> differences(Collection<String> topics, int limit) {
         Findings shared = new Findings();
-        topics.forEach(topic -> differences(topic).forEach(notice -> shared.add(notice, topic)));
+        Map<Inputs, List<Notice>> known = new HashMap<>();
+        for (String topic : topics) {
+            List<Notice> alike = known.computeIfAbsent(inputs(topic), inputs -> differences(topic, inputs));
+            boolean namesTopic = alike.stream().anyMatch(notice -> notice.is(StatusCode.CONFIG_HELD));
+            (namesTopic ? differences(topic) : alike).forEach(notice -> shared.add(notice, topic));
+        }
         List<Notice> all = shared.notices("topics");
         return all.size() <= limit
                 ? all
@@ -148,13 +182,36 @@ public final class ConfigSync {
                         .toList();
     }
 
+    /** Whether the source's configs of the topic have been read, and still may be. */
+    boolean isKnown(String topic) {
+        return configs.last(topic).isPresent() && !configs.isDenied(topic);
+    }
+
+    private Inputs inputs(String topic) {
+        return new Inputs(
+                mirror.cluster().configs(topic),
+                configs.last(topic),
+                configs.isDenied(topic),
+                isActive(topic),
+                mirror.isRestoring(topic),
+                isStartHeld(topic));
+    }
+
     /** How many changes of the topic wait for the operator. A held log start counts if no config is held. */
     int heldCount(String topic) {
-        long held = configs.last(topic).stream()
-                .flatMap(last -> destination(topic).changes(last, accepts(topic)).stream())
+        return heldCount(inputs(topic));
+    }
+
+    private int heldCount(Inputs inputs) {
+        long held = inputs.source().stream()
+                .flatMap(
+                        last -> mirror
+                                .destinationConfigs(inputs.overrides())
+                                .changes(last, inputs.restoring() || acceptsAll())
+                                .stream())
                 .filter(change -> change.action() == Action.HELD)
                 .count();
-        return Math.max((int) held, isStartHeld(topic) ? 1 : 0);
+        return Math.max((int) held, inputs.startHeld() ? 1 : 0);
     }
 
     boolean isStartHeld(String topic) {
@@ -176,10 +233,6 @@ public final class ConfigSync {
 
     private Map<String, String> pins(String topic) {
         return RetentionRules.pins(destination(topic), cleaningValues.getOrDefault(topic, Map.of()));
-    }
-
-    private boolean accepts(String topic) {
-        return acceptsAll() || mirror.isRestoring(topic);
     }
 
     private boolean acceptsAll() {
@@ -206,51 +259,62 @@ public final class ConfigSync {
     }
 
     private void round(Done done) {
+        Set<LocalTopic> all = new HashSet<>(mirror.cluster().topicsOf(mirror.name()));
         Set<String> names = new TreeSet<>();
-        mirror.cluster().topicsOf(mirror.name()).forEach(topic -> names.add(topic.name()));
+        all.forEach(topic -> names.add(topic.name()));
         configs.retain(names);
         names.removeIf(topic -> !isActive(topic));
         accepted.retainAll(names);
         heldStarts.retainAll(names);
         cleaningValues.keySet().retainAll(names);
-        new Round(List.copyOf(names), done).begin();
+        List<String> active = List.copyOf(names);
+        if (names.size() > FEW_TOPICS && !seen.isEmpty() && timer.tryPartial()) {
+            all.stream().filter(seen::contains).forEach(topic -> names.remove(topic.name()));
+        }
+        seen = all;
+        new Round(active, List.copyOf(names), done).begin();
     }
 
     private final class Round {
         private final List<String> topics;
+        private final List<String> toRead;
         private final Done done;
         private final List<Problem> troubles = new ArrayList<>();
         private final Set<String> released = new HashSet<>();
 
-        Round(List<String> topics, Done done) {
+        Round(List<String> topics, List<String> toRead, Done done) {
+            this.toRead = toRead;
             this.topics = topics;
             this.done = done;
         }
 
         /** Protections are stored first, because they must not wait for a source that is down. */
         void begin() {
-            alterEach(topics.iterator(), this::protections, () -> {
+            alterEach(topics, this::protections, () -> {
                 // From now on the marker holds the log start, so that the coordinator can release it.
                 heldStarts.removeIf(topic -> !coordinating && RetentionRules.isStartHeld(destination(topic)));
-                configs.read(topics, this::onRead);
+                configs.read(toRead, this::onRead);
             });
         }
 
         private void onRead(SourceConfigs.Found found) {
             troubles.addAll(found.problems());
-            alterEach(topics.iterator(), topic -> decide(topic, found.configs().get(topic)), this::end);
+            alterEach(toRead, topic -> decide(topic, found.configs().get(topic)), this::end);
         }
 
-        private void alterEach(Iterator<String> rest, Function<String, Map<String, String>> plan, Runnable then) {
-            while (rest.hasNext()) {
-                String topic = rest.next();
-                Map<String, String> changes = isActive(topic) ? plan.apply(topic) : Map.of();
-                if (!changes.isEmpty()) {
-                    alter(topic, changes, () -> alterEach(rest, plan, then));
-                    return;
-                }
-            }
-            then.run();
+        private void alterEach(List<String> names, Function<String, Map<String, String>> plan, Runnable then) {
+            Windows.run(
+                    names,
+                    CHANGES_IN_FLIGHT,
+                    (topic, next) -> {
+                        Map<String, String> changes = isActive(topic) ? plan.apply(topic) : Map.of();
+                        if (changes.isEmpty()) {
+                            next.run();
+                        } else {
+                            alter(topic, changes, next);
+                        }
+                    },
+                    then);
         }
 
         private Map<String, String> protections(String topic) {
@@ -333,17 +397,25 @@ public final class ConfigSync {
             alter(topic, one, () -> oneByOne(topic, changes, then));
         }
 
-        private void gateCleaning(String topic) {
-            DestinationConfigs destination = destination(topic);
-            boolean allowed = configs.last(topic)
-                    .filter(last -> !configs.isDenied(topic))
+        private Assessment assess(Inputs inputs) {
+            DestinationConfigs destination = mirror.destinationConfigs(inputs.overrides());
+            boolean allowed = inputs.source()
+                    .filter(last -> !inputs.denied())
                     .map(last -> RetentionRules.mayClean(destination.changes(last, false))
                             && !RetentionRules.defaultRemovesMore(destination, last))
                     .orElseGet(() -> RetentionRules.hasOwnRetention(destination)
-                            && (configs.isDenied(topic)
+                            && (inputs.denied()
                                     || RetentionRules.placeholders(destination).isEmpty()));
-            if (allowed && !mirror.isRestoring(topic)) {
-                Map<String, String> values = RetentionRules.cleaningValues(destination);
+            return new Assessment(
+                    allowed && !inputs.restoring()
+                            ? Optional.of(RetentionRules.cleaningValues(destination))
+                            : Optional.empty(),
+                    heldCount(inputs));
+        }
+
+        private void gateCleaning(String topic, Assessment assessment) {
+            if (assessment.cleaning().isPresent()) {
+                Map<String, String> values = assessment.cleaning().get();
                 if (coordinating) {
                     cleaningValues.put(topic, values);
                 }
@@ -356,12 +428,14 @@ public final class ConfigSync {
         private void end() {
             heldStarts.removeAll(released);
             int held = 0;
+            Map<Inputs, Assessment> known = new HashMap<>();
             List<String> heldFirst = new ArrayList<>();
             List<String> others = new ArrayList<>();
             for (String topic : topics) {
                 if (isActive(topic)) {
-                    gateCleaning(topic);
-                    int count = heldCount(topic);
+                    Assessment assessment = known.computeIfAbsent(inputs(topic), this::assess);
+                    gateCleaning(topic, assessment);
+                    int count = assessment.held();
                     held += count;
                     (count > 0 ? heldFirst : others).add(topic);
                 }
@@ -369,7 +443,7 @@ public final class ConfigSync {
             heldFirst.addAll(others);
             List<Notice> notes = differences(heldFirst, NOTES_MAX);
             mirror.meters().configsHeld(held);
-            problems = List.copyOf(troubles);
+            problems = troubles.stream().collect(Collectors.groupingBy(each -> Optional.ofNullable(each.topic())));
             String error = troubles.isEmpty()
                     ? null
                     : String.join(

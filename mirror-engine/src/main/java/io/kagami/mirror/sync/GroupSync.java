@@ -135,6 +135,9 @@ final class GroupSync {
         /** The long group IDs that are stored or were admitted in this round. */
         private final Set<String> longIds = new HashSet<>();
 
+        /** The logs when the round began; empty for a drain, which trusts no earlier status. */
+        private final Map<At, GroupRules.Log> logsAtStart = new HashMap<>();
+
         private long longCharacters;
         private int groupCount;
         private int offsetCount;
@@ -149,6 +152,9 @@ final class GroupSync {
                 all.add(part.id().topicId());
                 if (part.phase() == Phase.MIRRORING) {
                     mirrored.add(part.at());
+                    part.log()
+                            .filter(log -> !stable)
+                            .ifPresent(log -> logsAtStart.put(part.at(), FencedOffset.range(log)));
                     topics.put(part.id().topic(), part.id().topicId());
                 } else {
                     notMirroring(part.at());
@@ -269,22 +275,37 @@ final class GroupSync {
                     }
                 }
             });
-            readDestination(
-                    groups,
-                    standings -> readStatuses(items, statuses -> {
-                        items.removeIf(item -> !standings.containsKey(item.key().group()));
-                        for (Item item : items) {
-                            log(item, statuses)
-                                    .ifPresent(log -> toStore.put(
-                                            item.key(),
-                                            judge(item, standings, log).before()));
-                        }
-                        synced.store(
-                                toStore,
-                                this::notStored,
-                                () -> readStatuses(
-                                        items, current -> commit(items, standings, current, requestedAtMs, next)));
-                    }));
+            readDestination(groups, standings -> {
+                items.removeIf(item -> !standings.containsKey(item.key().group())
+                        || confirmUnchanged(item, standings.get(item.key().group()), requestedAtMs));
+                readStatuses(items, statuses -> {
+                    for (Item item : items) {
+                        log(item, statuses)
+                                .ifPresent(log -> toStore.put(
+                                        item.key(), judge(item, standings, log).before()));
+                    }
+                    synced.store(
+                            toStore,
+                            this::notStored,
+                            () -> readStatuses(
+                                    items, current -> commit(items, standings, current, requestedAtMs, next)));
+                });
+            });
+        }
+
+        /** An offset that both clusters already have needs no commit, and so no newer status. Returns whether this is one. */
+        private boolean confirmUnchanged(Item item, Standing standing, long requestedAtMs) {
+            long offset = item.source().offset();
+            GroupRules.Log log = logsAtStart.get(item.at());
+            boolean unchanged = log != null
+                    && log.clamp(offset) == offset
+                    && standing.offset(item.at()) == offset
+                    && new SyncedOffset(offset, State.SYNCED).equals(synced.get(item.key()))
+                    && !mirror.isRestoring(item.at().topic());
+            if (unchanged) {
+                synced.confirm(item.key(), requestedAtMs);
+            }
+            return unchanged;
         }
 
         private void onError(String group, At at, Errors error) {

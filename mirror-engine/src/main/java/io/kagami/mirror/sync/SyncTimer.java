@@ -21,6 +21,9 @@ final class SyncTimer {
     /** A failed round is tried again after this, if the interval is longer. */
     private static final long AGAIN_MS = 5000;
 
+    /** In a large mirror, early and repeated rounds are at least this far apart for each topic. */
+    private static final long SPACING_MS_PER_TOPIC = 2;
+
     static final String NOT_APPLICABLE = "NOT_APPLICABLE";
 
     private final MirrorContext mirror;
@@ -33,6 +36,12 @@ final class SyncTimer {
     private long dueMs = Long.MAX_VALUE;
     private long startedMs = -1;
     private boolean running;
+    private long spacingMs;
+
+    /** Whether a caller of {@link #now} waits for the running round. */
+    private boolean awaited;
+
+    private boolean partial;
     /** {@link #soon} was called during the running round, which may have missed the change. */
     private boolean again;
 
@@ -78,7 +87,9 @@ final class SyncTimer {
                 HURRY_MS,
                 startedMs < 0
                         ? 0
-                        : startedMs + HURRY_EVERY_MS - mirror.executor().elapsedMs());
+                        : startedMs
+                                + Math.max(HURRY_EVERY_MS, spacingMs)
+                                - mirror.executor().elapsedMs());
         if (mirror.executor().elapsedMs() + early < dueMs) {
             schedule(early);
         }
@@ -90,6 +101,20 @@ final class SyncTimer {
         if (!running) {
             run();
         }
+    }
+
+    /**
+     * Lets the running round cover only what is new, if it is an early one after a success. It then neither counts as a sync nor postpones the
+     * next complete round.
+     */
+    boolean tryPartial() {
+        partial = !awaited && successMs >= 0 && last.error() == null && untilCompleteMs() > 0;
+        return partial;
+    }
+
+    private long untilCompleteMs() {
+        return Math.max(
+                0, successMs + intervalMs.getAsLong() - mirror.executor().elapsedMs());
     }
 
     private void schedule(long delayMs) {
@@ -113,6 +138,10 @@ final class SyncTimer {
         running = true;
         again = false;
         startedMs = mirror.executor().elapsedMs();
+        spacingMs =
+                SPACING_MS_PER_TOPIC * mirror.cluster().topicsOf(mirror.name()).size();
+        awaited = !waiting.isEmpty();
+        partial = false;
         List<Runnable> callers = List.copyOf(waiting);
         waiting.clear();
         boolean[] finished = new boolean[1];
@@ -131,12 +160,12 @@ final class SyncTimer {
         // Logged once per outage: the text varies between rounds, and describe has the current one.
         boolean news = outcome.error() != null && last.error() == null;
         last = outcome;
-        if (outcome.error() == null) {
+        if (outcome.error() != null) {
+            mirror.meters().syncFailed(name);
+        } else if (!partial) {
             successMs = mirror.executor().elapsedMs();
             // A sync that does not apply has copied nothing, and may not even have reached the source.
             mirror.meters().synced(name, outcome.state().equals(NOT_APPLICABLE) ? -1 : successMs);
-        } else {
-            mirror.meters().syncFailed(name);
         }
         if (news) {
             LOG.atWarn()
@@ -153,7 +182,7 @@ final class SyncTimer {
             });
         } else {
             long every = intervalMs.getAsLong();
-            schedule(outcome.error() == null ? every : Math.min(every, AGAIN_MS));
+            schedule(outcome.error() == null ? untilCompleteMs() : Math.min(every, Math.max(AGAIN_MS, spacingMs)));
             if (again) {
                 soon();
             }

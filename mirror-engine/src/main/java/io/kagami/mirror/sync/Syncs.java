@@ -141,6 +141,7 @@ public final class Syncs {
 
     /** Applies changed intervals and filters. */
     public void configured() {
+        configSync.rereadAll();
         if (configSync.defaultsChanged()) {
             syncConfigs();
         }
