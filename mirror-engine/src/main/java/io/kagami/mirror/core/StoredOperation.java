@@ -34,7 +34,7 @@ public record StoredOperation(MirrorOperation status, OperationRequest request, 
                 kept.add(
                         messages < MESSAGE_CHARACTERS_MAX
                                 ? topic
-                                : new TopicResult(topic.topic(), topic.errorCode(), null));
+                                : new TopicResult(topic.topic(), topic.errorCode(), null, List.of(), topic.loss()));
             }
             names += topic.topic().length() + 16;
             messages += topic.errorMessage() == null ? 0 : topic.errorMessage().length();

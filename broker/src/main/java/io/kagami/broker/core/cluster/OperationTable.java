@@ -8,6 +8,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.MirrorOperation.Kind;
 import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The running and recent operations of each mirror, in the order of their last records. Immutable. */
@@ -100,7 +102,8 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
             out.list(result.topics(), each -> out.string(each.topic())
                     .int16(each.errorCode())
                     .string(each.errorMessage())
-                    .list(each.causes(), cause -> out.string(cause.code()).strings(cause.values())));
+                    .list(each.causes(), cause -> out.string(cause.code()).strings(cause.values()))
+                    .list(Stream.ofNullable(each.loss()).toList(), loss -> writeLoss(out, loss)));
             out.list(result.warnings(), out::string);
         } else {
             TopicRequest selection = operation.request().selection();
@@ -130,7 +133,8 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
                             in.string(),
                             in.int16(),
                             in.string(),
-                            in.list(() -> new Notice(in.string(), in.strings())))),
+                            in.list(() -> new Notice(in.string(), in.strings())),
+                            in.list(() -> readLoss(in)).stream().findFirst().orElse(null))),
                     in.list(in::string),
                     status.id());
             return new StoredOperation(status.withResult(result), null, index);
@@ -139,5 +143,14 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
                 new TopicRequest(in.list(in::string), in.list(in::string), ClusterRecordCodec.readPermits(in));
         return new StoredOperation(
                 status, new OperationRequest(status.id(), status.kind(), selection, in.int64()), index);
+    }
+
+    private static void writeLoss(ByteWriter out, FailoverLoss loss) {
+        out.int64(loss.stoppedAtMs()).int8(loss.drained() ? 1 : 0).int64(loss.records());
+        out.int8(loss.exact() ? 1 : 0).int64(loss.windowMs()).int32(loss.aborted());
+    }
+
+    private static FailoverLoss readLoss(ByteReader in) {
+        return new FailoverLoss(in.int64(), in.int8() != 0, in.int64(), in.int8() != 0, in.int64(), in.int32());
     }
 }
