@@ -207,6 +207,7 @@ public final class CoordinatorGroups {
                 .collect(Collectors.toSet());
     }
 
+    /** The result is durable after a {@link #flush}. */
     public CompletionStage<List<Rewound>> rewind(int shardId, At at, long toOffset, int leaderEpoch) {
         OffsetMoves back = OffsetMoves.back(at.topic(), at.partition(), toOffset, leaderEpoch);
         return on(shardId, host -> moveAll(host, back, new ArrayList<>()));
@@ -225,26 +226,11 @@ public final class CoordinatorGroups {
                     if (response.moved().size() == MOVES_MAX) {
                         return moveAll(host, back, before);
                     }
-                    // Also if nothing moved: an earlier attempt may have written the rewind and failed to flush it.
-                    return host.force().thenApply(done -> before);
-                });
-    }
-
-    public CompletionStage<Map<String, Committed>> committed(int shardId, At at) {
-        return on(
-                        shardId,
-                        host -> host.read(
-                                Found.class, shard -> new Found(shard.committedFor(at.topic(), at.partition()))))
-                .thenApply(found -> {
-                    Map<String, Committed> all = new TreeMap<>();
-                    found.commits().forEach((group, commit) -> all.put(group, toCommitted(commit)));
-                    return all;
+                    return CompletableFuture.completedFuture(before);
                 });
     }
 
     private static Committed toCommitted(Commit commit) {
         return new Committed(commit.offset(), commit.leaderEpoch(), commit.metadata());
     }
-
-    private record Found(Map<String, Commit> commits) {}
 }

@@ -1,7 +1,6 @@
 package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.Outcome.Reply;
@@ -352,11 +351,6 @@ public final class GroupShard implements Shard<Outcome> {
     /** Replies with a DeletableGroupResult. */
     public Outcome onDeleteGroup(long token, String groupId, long nowMs) {
         return offsets.deleteGroup(token, groupId, nowMs);
-    }
-
-    /** Every group that has committed for the partition, and what. */
-    public Map<String, Commit> committedFor(String topic, int partition) {
-        return offsets.committedFor(topic, partition);
     }
 
     /** Replies with an {@link OffsetMoves}: the offsets of all groups that lie above its target, at most {@code max} of them. */

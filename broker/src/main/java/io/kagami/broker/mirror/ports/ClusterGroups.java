@@ -17,6 +17,7 @@ import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.platform.Tasks;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,6 +25,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -35,6 +37,9 @@ public final class ClusterGroups implements LocalGroups {
 
         CompletionStage<Map<String, Standing>> standings(int shard, Set<String> topics);
 
+        /** Omits the shards that cannot be read; {@link #standings} gives the reason. */
+        CompletionStage<Map<Integer, Map<String, Standing>>> standingsOfAll(List<Integer> shards, Set<String> topics);
+
         CompletionStage<Set<At>> commit(int shard, String group, Map<At, Change> changes);
 
         CompletionStage<Set<At>> delete(int shard, String group, Map<At, Change> changes);
@@ -42,14 +47,18 @@ public final class ClusterGroups implements LocalGroups {
         CompletionStage<Void> flush(int shard);
 
         CompletionStage<List<Rewound>> rewind(int shard, int sender, At partition, long toOffset, int leaderEpoch);
-
-        CompletionStage<Map<String, Committed>> committed(int shard, At partition);
     }
 
     private final Cluster cluster;
     private final CoordinatorGroups local;
     private final LocalPartitions logs;
     private final ShardRouter<GroupCalls> router;
+
+    /** A failback truncates all partitions at once, and each needs every shard. */
+    private final SharedCall<String, Map<At, Map<String, Committed>>> reads =
+            new SharedCall<>(topics -> standings(topics).thenApply(ClusterGroups::byPartition));
+
+    private final SharedCall<At, Void> flushes = new SharedCall<>(partitions -> flush());
 
     public ClusterGroups(Cluster cluster, NodeCalls calls, CoordinatorGroups local, LocalPartitions logs) {
         this.cluster = cluster;
@@ -67,15 +76,8 @@ public final class ClusterGroups implements LocalGroups {
         return router.call(shard, calls -> work.apply(calls, shard));
     }
 
-    private <T> CompletionStage<List<T>> onEveryShard(BiFunction<GroupCalls, Integer, CompletionStage<T>> work) {
-        List<CompletableFuture<T>> parts = IntStream.range(0, shards())
-                .mapToObj(shard -> router.call(shard, calls -> work.apply(calls, shard)))
-                .toList();
-        return Tasks.all(parts);
-    }
-
-    private static <T> Map<String, T> merge(List<Map<String, T>> parts) {
-        Map<String, T> all = new TreeMap<>();
+    private static <K extends Comparable<K>, T> Map<K, T> merge(List<Map<K, T>> parts) {
+        Map<K, T> all = new TreeMap<>();
         parts.forEach(all::putAll);
         return all;
     }
@@ -89,7 +91,25 @@ public final class ClusterGroups implements LocalGroups {
 
     @Override
     public CompletionStage<Map<String, Standing>> standings(Set<String> topics) {
-        return onEveryShard((calls, shard) -> calls.standings(shard, topics)).thenApply(ClusterGroups::merge);
+        TopicImage offsets = cluster.image().topics().get(OffsetsTopic.NAME);
+        Map<Integer, List<Integer>> byLeader = IntStream.range(0, offsets == null ? 0 : offsets.partitions())
+                .boxed()
+                .collect(Collectors.groupingBy(shard -> offsets.partition(shard).leader()));
+        return Tasks.all(byLeader.values().stream()
+                        .map(shards -> standingsOfNode(shards, topics))
+                        .toList())
+                .thenApply(ClusterGroups::merge);
+    }
+
+    /** Sends the topics once. A shard that has moved or is loading gets its own call, which is retried. */
+    private CompletableFuture<Map<String, Standing>> standingsOfNode(List<Integer> shards, Set<String> topics) {
+        return router.call(shards.get(0), calls -> calls.standingsOfAll(shards, topics))
+                .thenCompose(read -> Tasks.all(shards.stream()
+                        .map(shard -> read.containsKey(shard)
+                                ? CompletableFuture.completedFuture(read.get(shard))
+                                : router.call(shard, calls -> calls.standings(shard, topics)))
+                        .toList()))
+                .thenApply(ClusterGroups::merge);
     }
 
     @Override
@@ -105,7 +125,10 @@ public final class ClusterGroups implements LocalGroups {
 
     @Override
     public CompletionStage<Void> flush() {
-        return onEveryShard(GroupCalls::flush).thenApply(flushed -> null);
+        return Tasks.all(IntStream.range(0, shards())
+                        .mapToObj(shard -> router.call(shard, calls -> calls.flush(shard)))
+                        .toList())
+                .thenApply(flushed -> null);
     }
 
     /** A group's coordinator sees the new leader epoch before any later call of this node, and then refuses the changes with an older one. */
@@ -120,15 +143,32 @@ public final class ClusterGroups implements LocalGroups {
 
     @Override
     public CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch) {
-        return onEveryShard((calls, shard) ->
-                        calls.rewind(shard, cluster.nodeId(), new At(topic, partition), toOffset, leaderEpoch))
-                .thenApply(lists -> lists.stream().flatMap(List::stream).toList());
+        At at = new At(topic, partition);
+        return committed(topic, partition)
+                .thenCompose(groups -> Tasks.all(groups.entrySet().stream()
+                        .filter(group -> group.getValue().offset() > toOffset)
+                        .map(group -> OffsetsTopic.partitionOf(group.getKey(), shards()))
+                        .distinct()
+                        .map(shard -> router.call(
+                                shard, calls -> calls.rewind(shard, cluster.nodeId(), at, toOffset, leaderEpoch)))
+                        .toList()))
+                // Also if nothing moved: an earlier attempt may have written the rewind and failed to flush it.
+                .thenCompose(lists -> flushes.request(at)
+                        .thenApply(
+                                flushed -> lists.stream().flatMap(List::stream).toList()));
     }
 
     @Override
     public CompletionStage<Map<String, Committed>> committed(String topic, int partition) {
-        return onEveryShard((calls, shard) -> calls.committed(shard, new At(topic, partition)))
-                .thenApply(ClusterGroups::merge);
+        return reads.request(topic).thenApply(all -> all.getOrDefault(new At(topic, partition), Map.of()));
+    }
+
+    private static Map<At, Map<String, Committed>> byPartition(Map<String, Standing> groups) {
+        Map<At, Map<String, Committed>> all = new HashMap<>();
+        groups.forEach((group, standing) -> standing.offsets()
+                .forEach((at, committed) ->
+                        all.computeIfAbsent(at, any -> new TreeMap<>()).put(group, committed)));
+        return all;
     }
 
     private final class Served implements GroupCalls {
@@ -141,6 +181,18 @@ public final class ClusterGroups implements LocalGroups {
         @Override
         public CompletionStage<Map<String, Standing>> standings(int shard, Set<String> topics) {
             return local.standings(shard, topics);
+        }
+
+        @Override
+        public CompletionStage<Map<Integer, Map<String, Standing>>> standingsOfAll(
+                List<Integer> shards, Set<String> topics) {
+            return Tasks.all(shards.stream()
+                            .map(shard -> standings(shard, topics)
+                                    .thenApply(groups -> Map.of(shard, groups))
+                                    .exceptionally(unreadable -> Map.of())
+                                    .toCompletableFuture())
+                            .toList())
+                    .thenApply(ClusterGroups::merge);
         }
 
         @Override
@@ -178,11 +230,6 @@ public final class ClusterGroups implements LocalGroups {
                         Errors.FENCED_LEADER_EPOCH.code(), "node " + sender + " no longer leads the partition"));
             }
             return local.rewind(shard, partition, toOffset, leaderEpoch);
-        }
-
-        @Override
-        public CompletionStage<Map<String, Committed>> committed(int shard, At partition) {
-            return local.committed(shard, partition);
         }
     }
 }
