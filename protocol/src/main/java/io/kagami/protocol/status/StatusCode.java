@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -367,6 +368,8 @@ public enum StatusCode {
     private static final Map<String, StatusCode> BY_NAME =
             Stream.of(values()).collect(Collectors.toMap(Enum::name, code -> code));
 
+    private static final Map<StatusCode, List<String>> VALUE_NAMES = new ConcurrentHashMap<>();
+
     private final String template;
     private final Remedy remedy;
 
@@ -405,7 +408,8 @@ public enum StatusCode {
     }
 
     List<String> valueNames() {
-        return Template.names(template + (remedy == null ? "" : remedy.template()));
+        return VALUE_NAMES.computeIfAbsent(
+                this, code -> Template.names(template + (remedy == null ? "" : remedy.template())));
     }
 
     /** @param values those that are not optional, in the order in which the cause and then the remedy first use them */

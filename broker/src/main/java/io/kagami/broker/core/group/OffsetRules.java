@@ -252,7 +252,7 @@ final class OffsetRules {
                         .setMetadata(commit.metadata());
     }
 
-    Map<String, Commit> committedFor(String topic, int partition) {
+    private Map<String, Commit> committedFor(String topic, int partition) {
         Map<String, Commit> all = new TreeMap<>();
         for (ClassicGroup group : groups.values()) {
             Commit commit = group.offsets().get(topic, partition);
