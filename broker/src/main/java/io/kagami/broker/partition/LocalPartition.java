@@ -261,6 +261,7 @@ final class LocalPartition implements Replica {
     private void wakeAll() {
         waiters.wakeAll();
         followers.wakeAll();
+        role.announceChange();
     }
 
     @Override
@@ -462,6 +463,8 @@ final class LocalPartition implements Replica {
 
     /** Returns whether the log has changed. */
     private boolean truncate(Truncation point) {
+        // Parked followers must learn of a new leader epoch even if the disk hangs.
+        role.announceChange();
         boolean changed = PendingTruncation.apply(point, log);
         role.replaced(log.view());
         common = point.restarts() ? point.offset() : Math.min(common, log.view().endOffset());
@@ -517,7 +520,11 @@ final class LocalPartition implements Replica {
         if (mode == Mode.MIRRORED) {
             StartDigests.keep(log, log.retainedFrom(nowMs, bound));
         }
+        long startOffset = log.view().startOffset();
         log.retain(nowMs, bound);
+        if (log.view().startOffset() != startOffset) {
+            role.announceChange();
+        }
     }
 
     private void keepDigest(long startOffset) {

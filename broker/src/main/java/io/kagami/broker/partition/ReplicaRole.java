@@ -21,6 +21,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.NotEnoughReplicasAfterAppendException;
@@ -38,6 +39,8 @@ public final class ReplicaRole {
 
     private record Deletion(long startOffset, long deadlineMs, CompletableFuture<Void> replicated) {}
 
+    private record Parked(int follower, ParkedFetch fetch) {}
+
     private final PartitionId id;
     private final String name;
     private final LocalNode node;
@@ -46,6 +49,10 @@ public final class ReplicaRole {
     private final List<Deletion> deletions = new ArrayList<>();
     private final AtomicReference<Failure> unreported = new AtomicReference<>();
     private final ReadLease lease = new ReadLease();
+    /** At most one for each follower. */
+    private final List<Parked> parked = new ArrayList<>(0);
+
+    private final AtomicReference<Runnable> listener = new AtomicReference<>();
     private ReplicaState state;
     private CompactionGuard guard = new CompactionGuard();
     private volatile PartitionImage image;
@@ -67,6 +74,65 @@ public final class ReplicaRole {
 
     public ReadLease lease() {
         return lease;
+    }
+
+    /** See {@link ReadLease#suspend}. */
+    public void suspendLease(long nowNanos) {
+        lease.suspend(nowNanos);
+        notifyListener();
+    }
+
+    /** See {@link LocalNode#nowMs}. */
+    public LongSupplier clock() {
+        return node.nowMs();
+    }
+
+    /** Replaces the listener. It runs once, after the next event that concerns the replication loop, and must not block. */
+    public void onNextChange(Runnable next) {
+        listener.set(next);
+    }
+
+    private void notifyListener() {
+        Runnable once = listener.getAndSet(null);
+        if (once != null) {
+            once.run();
+        }
+    }
+
+    /** Whether {@link #expire} and {@link #isrChange} need not be called again before the next change. */
+    public synchronized boolean isIdle() {
+        return writes.isEmpty() && deletions.isEmpty() && (state == null || state.isIdle());
+    }
+
+    /** See {@link ReplicaState#park}. If this returns true, the next change of the partition wakes the fetch. */
+    public synchronized boolean park(FollowerFetch last, ParkedFetch fetch) {
+        if (tenure == Partition.NOT_LEADER
+                || state == null
+                || indexOfParked(last.replica()) >= 0
+                || !state.park(last, fetch::repeatedMs)) {
+            return false;
+        }
+        parked.add(new Parked(last.replica(), fetch));
+        return true;
+    }
+
+    private int indexOfParked(int follower) {
+        int index = parked.size() - 1;
+        while (index >= 0 && parked.get(index).follower() != follower) {
+            index--;
+        }
+        return index;
+    }
+
+    /** Call it after the log, the leader epoch, the mode or the image has changed. */
+    void announceChange() {
+        List<Parked> woken;
+        synchronized (this) {
+            woken = List.copyOf(parked);
+            parked.clear();
+        }
+        woken.forEach(each -> each.fetch().wake());
+        notifyListener();
     }
 
     int minIsr() {
@@ -116,6 +182,7 @@ public final class ReplicaRole {
 
     void damaged(Failure failure) {
         unreported.set(failure);
+        notifyListener();
     }
 
     public void reported(Failure failure) {
@@ -166,6 +233,7 @@ public final class ReplicaRole {
             onHighWatermark.accept(view.endOffset());
         } else {
             update(replica -> replica.appended(view.endOffset(), view.lastStableOffset()));
+            announceChange();
         }
     }
 
@@ -183,10 +251,27 @@ public final class ReplicaRole {
     void replaced(LogView view) {
         lease.revoke();
         update(replica -> replica.replaced(view.startOffset(), view.endOffset(), view.lastStableOffset()));
+        announceChange();
     }
 
     public void onFetch(FollowerFetch fetch) {
-        update(replica -> replica.onFetch(fetch, node.nowMs().getAsLong()));
+        List<Runnable> after = new ArrayList<>();
+        synchronized (this) {
+            if (state == null) {
+                return;
+            }
+            // A late request of an earlier connection must not replace a parked position unnoticed.
+            int index = indexOfParked(fetch.replica());
+            if (index >= 0) {
+                after.add(parked.remove(index).fetch()::wake);
+            }
+            state.onFetch(fetch, node.nowMs().getAsLong());
+            publish(after);
+            if (!state.isIdle() || !image.isr().contains(fetch.replica())) {
+                notifyListener();
+            }
+        }
+        after.forEach(Runnable::run);
     }
 
     /**
@@ -234,6 +319,7 @@ public final class ReplicaRole {
             }
             Write write = new Write(endOffset, node.nowMs().getAsLong() + timeoutMs, new CompletableFuture<>());
             writes.add(write);
+            notifyListener();
             return write.committed();
         }
     }
@@ -248,10 +334,11 @@ public final class ReplicaRole {
         }
         Deletion deletion = new Deletion(startOffset, node.nowMs().getAsLong() + timeoutMs, new CompletableFuture<>());
         deletions.add(deletion);
+        notifyListener();
         return deletion.replicated();
     }
 
-    /** Completes deletions and times out whatever has waited too long. Called periodically. */
+    /** Completes deletions and times out whatever has waited too long. Called periodically unless the role {@link #isIdle}. */
     public void expire(Brokers brokers) {
         List<Runnable> after = new ArrayList<>();
         synchronized (this) {

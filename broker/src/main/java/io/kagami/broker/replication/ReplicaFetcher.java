@@ -18,8 +18,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.KafkaStorageException;
@@ -62,13 +64,20 @@ final class ReplicaFetcher {
     private final FetcherContext context;
     private final FetchSession<PartitionId> session = new FetchSession<>();
     /** Partitions outside the session, with the time at which they enter it. */
-    private final Map<PartitionId, Long> waiting = new HashMap<>();
+    private final Map<PartitionId, Long> waiting = new LinkedHashMap<>();
 
     private final Map<PartitionId, Long> backoffsMs = new HashMap<>();
-    /** As last sent; empty unless this broker's followers serve consumers. */
+    /** As last sent for the partitions in the session; empty unless this broker's followers serve consumers. */
     private final Map<PartitionId, Offer> offers = new HashMap<>();
 
-    private Map<PartitionId, Assignment> assigned = Map.of();
+    /** Partitions whose offer may differ from the one that was sent. */
+    private final Set<PartitionId> offersToCheck = new LinkedHashSet<>();
+
+    private final ReadLease.Renewal leases = new ReadLease.Renewal();
+    private final Map<PartitionId, Assignment> assigned = new HashMap<>();
+    /** No waiting partition is due before this time. */
+    private long nextDueMs = Long.MAX_VALUE;
+
     private Connection connection;
     /** Whether a connection attempt, a request, its appends or a reconnect delay is in progress. */
     private boolean busy;
@@ -82,21 +91,31 @@ final class ReplicaFetcher {
         this.context = context;
     }
 
-    synchronized void assign(Map<PartitionId, Assignment> next) {
-        assigned.keySet().stream().filter(id -> !next.containsKey(id)).forEach(id -> {
-            session.remove(id);
+    /** Also called with the current assignment when its replica may have changed. Takes effect with the next request. */
+    synchronized void assign(PartitionId id, Assignment assignment) {
+        if (!assignment.equals(assigned.get(id))) {
+            backoffsMs.remove(id);
+            pause(id, 0);
+            assigned.put(id, assignment);
+        } else if (offers.containsKey(id)) {
+            offersToCheck.add(id);
+        }
+    }
+
+    synchronized void unassign(Replica replica) {
+        PartitionId id = replica.id();
+        Assignment current = assigned.get(id);
+        // A mirror creates a topic again with the same id.
+        if (current != null && current.replica() == replica) {
+            leaveSession(id);
             waiting.remove(id);
             backoffsMs.remove(id);
-            offers.remove(id);
-        });
-        next.forEach((id, assignment) -> {
-            if (!assignment.equals(assigned.get(id))) {
-                backoffsMs.remove(id);
-                pause(id, 0);
-            }
-        });
-        assigned = next;
-        pump();
+            assigned.remove(id);
+        }
+    }
+
+    synchronized boolean isEmpty() {
+        return assigned.isEmpty();
     }
 
     synchronized void close() {
@@ -106,7 +125,8 @@ final class ReplicaFetcher {
         }
     }
 
-    private synchronized void pump() {
+    /** Sends the next request, unless one is in progress. */
+    synchronized void pump() {
         if (busy || closed) {
             return;
         }
@@ -134,13 +154,17 @@ final class ReplicaFetcher {
 
     /** Retention and failed reads change an offer without a response of the leader. */
     private void resendChangedOffers() {
-        offers.forEach((id, sent) -> {
+        for (PartitionId id : List.copyOf(offersToCheck)) {
             Assignment assignment = assigned.get(id);
-            if (session.slot(id) != null
-                    && (assignment.replica().mode() == Mode.OFFLINE || !sent.equals(offer(assignment)))) {
+            Offer sent = offers.get(id);
+            // Nothing announces the end of a suspension.
+            if (sent.highWatermark() != ReadLease.NO_OFFER) {
+                offersToCheck.remove(id);
+            }
+            if (assignment.replica().mode() == Mode.OFFLINE || !sent.equals(offer(assignment))) {
                 position(id);
             }
-        });
+        }
     }
 
     /** A replica that is not settled ignores responses, so it must not ask for an immediate one. */
@@ -190,17 +214,16 @@ final class ReplicaFetcher {
     /** Puts the partitions that are due into the session, and returns how long the leader may hold the next request. */
     private long admitWaiting() {
         long nowMs = context.nowMs().getAsLong();
-        for (PartitionId id : List.copyOf(waiting.keySet())) {
-            if (waiting.get(id) <= nowMs) {
-                waiting.remove(id);
-                position(id);
+        if (nextDueMs <= nowMs) {
+            for (PartitionId id : List.copyOf(waiting.keySet())) {
+                if (waiting.get(id) <= nowMs) {
+                    waiting.remove(id);
+                    position(id);
+                }
             }
+            nextDueMs = waiting.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
         }
-        long waitMs = context.config().fetchWaitMaxMs();
-        for (long dueMs : waiting.values()) {
-            waitMs = Math.min(waitMs, dueMs - nowMs);
-        }
-        return Math.max(1, waitMs);
+        return Math.max(1, Math.min(nowMs + context.config().fetchWaitMaxMs(), nextDueMs) - nowMs);
     }
 
     private void position(PartitionId id) {
@@ -233,8 +256,18 @@ final class ReplicaFetcher {
     }
 
     private void pause(PartitionId id, long ms) {
+        leaveSession(id);
+        long dueMs = context.nowMs().getAsLong() + ms;
+        waiting.put(id, dueMs);
+        nextDueMs = Math.min(nextDueMs, dueMs);
+    }
+
+    private void leaveSession(PartitionId id) {
         session.remove(id);
-        waiting.put(id, context.nowMs().getAsLong() + ms);
+        if (offers.remove(id) != null) {
+            offersToCheck.remove(id);
+            assigned.get(id).replica().role().lease().leave(leases);
+        }
     }
 
     private FetchRequestData request(Plan<PartitionId> plan, int waitMs) {
@@ -262,6 +295,7 @@ final class ReplicaFetcher {
         Offer offer = offer(assigned.get(id));
         if (context.servesConsumers()) {
             offers.put(id, offer);
+            offersToCheck.add(id);
         }
         return new FetchPartition()
                 .setPartition(id.partition())
@@ -295,10 +329,6 @@ final class ReplicaFetcher {
             LOG.info("Fetching from broker {} again", leader);
         }
         session.onAnswer(response.sessionId());
-        List<ReadLease> leases = offers.keySet().stream()
-                .filter(id -> session.asked(id, plan.number()) != null)
-                .map(id -> assigned.get(id).replica().role().lease())
-                .toList();
         List<CompletableFuture<?>> appends = new ArrayList<>();
         for (FetchableTopicResponse topic : response.responses()) {
             for (PartitionData data : topic.partitions()) {
@@ -310,7 +340,12 @@ final class ReplicaFetcher {
             }
         }
         // Only now, when the errors have revoked theirs.
-        leases.forEach(lease -> lease.renew(sentNanos, context.config().fetchWaitMaxMs()));
+        leases.renew(sentNanos, context.config().fetchWaitMaxMs());
+        for (PartitionId id : plan.toSend().keySet()) {
+            if (offers.containsKey(id)) {
+                assigned.get(id).replica().role().lease().join(leases);
+            }
+        }
         CompletableFuture.allOf(appends.toArray(CompletableFuture<?>[]::new)).whenComplete((done, bug) -> {
             reply.close();
             if (bug != null) {
@@ -337,7 +372,7 @@ final class ReplicaFetcher {
         }
         LeaderResponse response = LeaderResponse.of(asked.leaderEpoch(), asked.offset(), data, records);
         if (response.truncates()) {
-            session.remove(id);
+            leaveSession(id);
         }
         CompletableFuture<?> applied = assignment
                 .replica()

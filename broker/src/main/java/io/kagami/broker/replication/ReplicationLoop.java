@@ -4,7 +4,6 @@ import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.ClusterConfig;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange;
@@ -18,14 +17,13 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.peer.ClusterNetwork;
-import io.kagami.broker.peer.ControllerChannel.Kind;
 import io.kagami.log.LogView;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
-import io.kagami.raft.Quorum;
-import java.nio.ByteBuffer;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,20 +41,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread {@code replication-loop}: this node's life in the cluster. It sends heartbeats, reports damaged replicas,
- * asks to be unfenced, proposes ISR changes, assigns followers to fetchers and runs the {@link Controller}. It never waits for a disk.
+ * The thread {@code replication-loop}: this node's life in the cluster. It reports damaged replicas,
+ * asks to be unfenced, proposes ISR changes, assigns followers to fetchers and runs the {@link Controller}. It never waits for a disk,
+ * and visits only the replicas that have changed or wait for something.
  */
 public final class ReplicationLoop implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicationLoop.class);
     private static final long TICK_MS = 100;
     private static final long SINGLE_NODE_TICK_MS = 1_000;
-    /** Storage failures do not change the image, so the replicas are also checked this often. */
+    /** Storage failures do not change the image, so a report is also considered this often. */
     private static final long REPORT_EVERY_MS = 1_000;
+    /** See {@link ReplicaChanges#sweep}. */
+    private static final long SWEEP_MS = 30_000;
 
     private static final long HAND_OVER_MS = 10_000;
     private static final long NO_QUORUM_MS = 3_000;
     private static final long UNREGISTERED = -1;
-    private static final int HEARTBEAT_BYTES = Integer.BYTES + Long.BYTES;
 
     private final RaftCluster cluster;
     private final ClusterConfig config;
@@ -64,22 +64,21 @@ public final class ReplicationLoop implements AutoCloseable {
     private final LongSupplier nowMs;
     private final BiConsumer<String, Throwable> fatal;
     private final Controller controller;
+    private final Heartbeats heartbeats;
     private final ScheduledExecutorService thread;
     private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
     private final AtomicBoolean reportQueued = new AtomicBoolean();
-    private final AtomicBoolean followQueued = new AtomicBoolean();
+    /** Leaders that have changed or are not idle; each tick checks their timeouts and their ISRs. */
+    private final Set<Replica> active = new LinkedHashSet<>();
+    /** Replicas of which there may be something to report. */
+    private final Set<Replica> reportable = new LinkedHashSet<>();
 
     private volatile long brokerEpoch = UNREGISTERED;
-    private PartitionTable partitions;
+    private ReplicaChanges replicaChanges;
     private ReplicaFetchers fetchers;
-    private BooleanSupplier diskHangs;
-    private List<Replica> replicated = List.of();
-    private ClusterImage followed = ClusterState.EMPTY;
-    private long heartbeatDueMs;
     private long reportDueMs;
     private boolean reporting;
     private boolean changingIsrs;
-    private boolean hung;
     private boolean serving;
     private boolean leaving;
 
@@ -97,7 +96,7 @@ public final class ReplicationLoop implements AutoCloseable {
         this.fatal = fatal;
         this.controller = new Controller(cluster, config);
         this.thread = Platform.current().newLoop("replication-loop");
-        network.channel().receive(Kind.HEARTBEAT, this::onHeartbeat);
+        this.heartbeats = new Heartbeats(cluster, config, network, nowMs);
         schedule(this::tick, 0);
     }
 
@@ -112,10 +111,10 @@ public final class ReplicationLoop implements AutoCloseable {
             ReplicationThrottle followerThrottle,
             boolean servesConsumers,
             BooleanSupplier diskHangs) {
+        heartbeats.start(brokerEpoch, diskHangs, fatal);
         schedule(
                 () -> {
-                    partitions = table;
-                    this.diskHangs = diskHangs;
+                    replicaChanges = new ReplicaChanges(table, this::onChanged, this::onRemoved);
                     fetchers = new ReplicaFetchers(new FetcherContext(
                             cluster.nodeId(),
                             brokerEpoch,
@@ -133,10 +132,7 @@ public final class ReplicationLoop implements AutoCloseable {
             if (!before.brokers().equals(after.brokers())) {
                 schedule(() -> onBrokersChanged(before, after), 0);
             }
-            // A single node follows nobody, so it skips the pass over its replicas.
-            if (!after.brokers().singleNode() || !before.brokers().equals(after.brokers())) {
-                followSoon();
-            }
+            reportSoon();
         });
         return unfenced;
     }
@@ -157,6 +153,8 @@ public final class ReplicationLoop implements AutoCloseable {
     }
 
     private void onBrokersChanged(ClusterImage before, ClusterImage image) {
+        // A follower that has caught up can join the ISR once its broker is unfenced.
+        replicaChanges.visitAll();
         // Fencing has no effect on a single node, so logging it would mislead.
         if (!image.brokers().singleNode() && !nodeIds(before, false).equals(nodeIds(image, false))) {
             LOG.info("Active nodes: {}; fenced: {}", nodeIds(image, false), nodeIds(image, true));
@@ -167,24 +165,23 @@ public final class ReplicationLoop implements AutoCloseable {
         }
     }
 
-    /** Any thread. Metadata changes in quick succession share one pass over the replicas. */
-    private void followSoon() {
-        if (followQueued.compareAndSet(false, true)) {
-            schedule(this::follow, 0);
+    private void follow(ClusterImage image) {
+        replicaChanges.poll(image);
+        fetchers.fetch();
+    }
+
+    private void onChanged(Replica replica) {
+        fetchers.follow(replica);
+        reportable.add(replica);
+        if (replica.tenure() != Partition.NOT_LEADER) {
+            active.add(replica);
         }
     }
 
-    private void follow() {
-        followQueued.set(false);
-        ClusterImage image = cluster.image();
-        if (followed.topics() != image.topics() && !leaving) {
-            replicated = partitions.replicas().stream()
-                    .filter(replica -> replica.role().image().replicas().size() > 1)
-                    .toList();
-            fetchers.follow(replicated);
-        }
-        followed = image;
-        report();
+    private void onRemoved(Replica replica) {
+        fetchers.remove(replica);
+        reportable.remove(replica);
+        active.remove(replica);
     }
 
     private static List<Integer> nodeIds(ClusterImage image, boolean fenced) {
@@ -205,56 +202,19 @@ public final class ReplicationLoop implements AutoCloseable {
                             + ", or the node was unregistered. Each node needs its own node.id."));
             return;
         }
-        Quorum quorum = cluster.quorum();
-        controller.tick(quorum, now);
-        // A single node has no session and no followers, so it sends no heartbeats and ticks less often.
-        if (serving && now >= heartbeatDueMs && !image.brokers().singleNode()) {
-            heartbeatDueMs = now + config.heartbeatIntervalMs();
-            heartbeat(quorum, now);
-        }
+        heartbeats.deliverTo(controller);
+        controller.tick(cluster.quorum(), now);
         if (serving) {
-            replicated.forEach(replica -> replica.role().expire(image.brokers()));
+            replicaChanges.sweep(now, SWEEP_MS);
+            follow(cluster.image());
+            active.forEach(replica -> replica.role().expire(image.brokers()));
             changeIsrs();
             if (now >= reportDueMs) {
                 report();
             }
         }
+        // A single node has no session and no followers, so it ticks less often.
         schedule(this::tick, image.brokers().singleNode() ? SINGLE_NODE_TICK_MS : TICK_MS);
-    }
-
-    /** A broker whose disk hangs goes silent, so that its leaderships move. */
-    private void heartbeat(Quorum quorum, long now) {
-        boolean wasHung = hung;
-        hung = diskHangs.getAsBoolean();
-        if (hung && !wasHung) {
-            LOG.error(
-                    "A disk call has not returned for {} ms. This node stops its heartbeats and will be fenced until it does.",
-                    config.replicaLagMaxMs());
-        }
-        if (hung) {
-            return;
-        }
-        if (quorum.leaderId() == cluster.nodeId()) {
-            controller.onHeartbeat(cluster.nodeId(), brokerEpoch, now);
-        } else if (!quorum.leaderAddress().isEmpty()) {
-            network.channel()
-                    .send(
-                            quorum.leaderAddress(),
-                            Kind.HEARTBEAT,
-                            ByteBuffer.allocate(HEARTBEAT_BYTES)
-                                    .putInt(cluster.nodeId())
-                                    .putLong(brokerEpoch)
-                                    .array());
-        }
-    }
-
-    private void onHeartbeat(byte[] message) {
-        if (message.length < HEARTBEAT_BYTES) {
-            LOG.warn("Ignoring a heartbeat of {} bytes", message.length);
-            return;
-        }
-        ByteBuffer fields = ByteBuffer.wrap(message);
-        schedule(() -> controller.onHeartbeat(fields.getInt(), fields.getLong(), nowMs.getAsLong()), 0);
     }
 
     /** Any thread. Many calls share one report. */
@@ -271,12 +231,14 @@ public final class ReplicationLoop implements AutoCloseable {
 
     private void report() {
         ClusterImage image = cluster.image();
+        follow(image);
         BrokerImage self = image.brokers().node(cluster.nodeId()).orElse(null);
-        if (reporting || leaving || hung || self == null || self.epoch() != brokerEpoch) {
+        if (reporting || leaving || heartbeats.suspended() || self == null || self.epoch() != brokerEpoch) {
             return;
         }
         reportDueMs = nowMs.getAsLong() + REPORT_EVERY_MS;
-        List<Replica> replicas = image.brokers().singleNode() ? awaitingTruncation() : partitions.replicas();
+        reportable.removeIf(replica -> !mayNeedReport(replica));
+        List<Replica> replicas = image.brokers().singleNode() ? awaitingTruncation() : List.copyOf(reportable);
         BrokerReports.next(image, self, replicas.stream().map(this::describe).toList())
                 .ifPresent(change -> {
                     reporting = true;
@@ -295,12 +257,19 @@ public final class ReplicationLoop implements AutoCloseable {
                 });
     }
 
+    /** The replica's image can be ahead of the published one, whose reports are then obsolete. */
+    private boolean mayNeedReport(Replica replica) {
+        return replica.mode() == Partition.Mode.OFFLINE
+                || replica.role().unreported() != null
+                || BrokerReports.mayConcern(replica.role().image(), cluster.nodeId());
+    }
+
     /** A single node has pending truncations only if it was recovered from a larger cluster. */
     private List<Replica> awaitingTruncation() {
         if (cluster.image().incidents().recoveryIndex() == 0) {
             return List.of();
         }
-        return partitions.replicas().stream()
+        return reportable.stream()
                 .filter(replica -> replica.mode() != Partition.Mode.OFFLINE
                         && !replica.role().image().mirroring().pending().isEmpty())
                 .toList();
@@ -328,11 +297,16 @@ public final class ReplicationLoop implements AutoCloseable {
             return;
         }
         Map<Replica, IsrChange> changes = new LinkedHashMap<>();
-        for (Replica replica : replicated) {
-            if (changes.size() < ReplicationChange.PARTITIONS_MAX && replica.mode() != Partition.Mode.OFFLINE) {
+        Iterator<Replica> leaders = active.iterator();
+        while (leaders.hasNext() && changes.size() < ReplicationChange.PARTITIONS_MAX) {
+            Replica replica = leaders.next();
+            if (replica.mode() != Partition.Mode.OFFLINE) {
                 replica.role()
                         .isrChange(cluster.image().brokers(), replica.view().startOffset(), config.replicaLagMaxMs())
                         .ifPresent(change -> changes.put(replica, change));
+            }
+            if (replica.role().isIdle()) {
+                leaders.remove();
             }
         }
         if (changes.isEmpty()) {
@@ -374,7 +348,7 @@ public final class ReplicationLoop implements AutoCloseable {
         schedule(
                 () -> {
                     leaving = true;
-                    fetchers.follow(List.of());
+                    fetchers.close();
                     // A single node has nobody to hand over to.
                     if (!config.controlledShutdown()
                             || cluster.applied().brokers().singleNode()) {
@@ -409,9 +383,10 @@ public final class ReplicationLoop implements AutoCloseable {
 
     @Override
     public void close() {
+        heartbeats.close();
         thread.shutdownNow();
         if (Tasks.awaitTermination(thread, HAND_OVER_MS) && fetchers != null) {
-            fetchers.follow(List.of());
+            fetchers.close();
         }
     }
 }

@@ -93,10 +93,10 @@ class ReplicaFetcherTest {
     @Test
     void aTruncationThatWaitsForTheQuorumDelaysOnlyItsOwnPartition() {
         CompletableFuture<Void> stamped = new CompletableFuture<>();
-        fetcher()
-                .assign(Map.of(
-                        new PartitionId(TOPIC, 0), follower(stamped),
-                        new PartitionId(TOPIC, 1), follower(CompletableFuture.completedFuture(null))));
+        ReplicaFetcher fetcher = fetcher();
+        fetcher.assign(new PartitionId(TOPIC, 0), follower(stamped));
+        fetcher.assign(new PartitionId(TOPIC, 1), follower(CompletableFuture.completedFuture(null)));
+        fetcher.pump();
 
         requests.remove()
                 .respond(

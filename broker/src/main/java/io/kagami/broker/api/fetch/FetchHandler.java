@@ -113,7 +113,7 @@ public final class FetchHandler implements Handler {
                 request.version() >= REPLICA_STATE_FROM ? body.replicaState().replicaId() : body.replicaId();
         if (replica >= 0 && !session.access().checkOnCluster(AclOperation.CLUSTER_ACTION)) {
             Map<Wanted, PartitionData> denied = new LinkedHashMap<>();
-            turn.partitions()
+            turn.allPartitions()
                     .forEach(wanted ->
                             denied.put(wanted, FetchReader.denied(wanted).data()));
             return CompletableFuture.completedFuture(turn.answer(denied));
@@ -192,13 +192,18 @@ public final class FetchHandler implements Handler {
 
         /** Reads, and answers when that is enough or the time is over; else waits for the next news. */
         void look() {
-            List<Found> found = new ArrayList<>(turn.partitions().size());
+            List<Wanted> asked = new ArrayList<>();
+            List<Found> found = new ArrayList<>();
             Predicate<String> readable = readableTopics(session.access());
             long bytes = 0;
-            boolean enough = turn.partitions().isEmpty();
+            boolean enough = turn.isEmpty();
             for (Wanted wanted : turn.partitions()) {
                 int left = (int) Math.max(0, Math.min(wanted.bytesMax(), limit - bytes));
                 Found each = read(wanted, readable, left, bytes == 0);
+                if (follower != null && follower.park(turn, wanted, each)) {
+                    continue;
+                }
+                asked.add(wanted);
                 found.add(each);
                 bytes += each.bytes();
                 enough |= each.atOnce() || (follower != null && wanted.lacksHighWatermark(each.data()));
@@ -211,13 +216,13 @@ public final class FetchHandler implements Handler {
                 } else if (inRack != null) {
                     rackAware.onSent(found);
                 }
-                finish(found);
+                finish(asked, found);
                 return;
             }
             found.forEach(each -> FetchReader.release(each.data()));
             round = new Round();
             boolean onFollower = inRack != null && found.stream().anyMatch(Found::onFollower);
-            round.begin(found, Math.min(leftMs, onFollower ? FOLLOWER_LOOK_MS : LOOK_MS));
+            round.begin(asked, found, Math.min(leftMs, onFollower ? FOLLOWER_LOOK_MS : LOOK_MS));
             parked.add(this);
             if (stopping.get()) {
                 wake();
@@ -246,17 +251,18 @@ public final class FetchHandler implements Handler {
             return false;
         }
 
-        private void finish(List<Found> found) {
+        private void finish(List<Wanted> asked, List<Found> found) {
             Map<Wanted, PartitionData> data = new LinkedHashMap<>();
             FetchResponseData.NodeEndpointCollection endpoints = new FetchResponseData.NodeEndpointCollection();
             for (int i = 0; i < found.size(); i++) {
                 Found each = found.get(i);
                 if (version >= LEADER_HINT_FROM
+                        && each.atOnce()
                         && hintLeader(each, here.apply(session.listener()))
                         && follower == null) {
                     nameLeader(endpoints);
                 }
-                data.put(turn.partitions().get(i), each.data());
+                data.put(asked.get(i), each.data());
             }
             FetchResponseData response = turn.answer(data);
             response.setNodeEndpoints(endpoints);
@@ -280,12 +286,12 @@ public final class FetchHandler implements Handler {
             private final List<Runnable> cancels = new ArrayList<>();
             private Timeout timeout;
 
-            void begin(List<Found> found, long ms) {
+            void begin(List<Wanted> asked, List<Found> found, long ms) {
                 timeout = timer.newTimeout(ignored -> wake(), ms, TimeUnit.MILLISECONDS);
                 for (int i = 0; i < found.size(); i++) {
                     Found each = found.get(i);
                     Partition partition = each.partition();
-                    long known = turn.partitions().get(i).highWatermark();
+                    long known = asked.get(i).highWatermark();
                     if (follower != null && known != ReadLease.NO_OFFER) {
                         cancels.add(partition.onChange(known, this::wake));
                     }
@@ -294,6 +300,7 @@ public final class FetchHandler implements Handler {
                                     ? replica.onAppend(each.end(), this::wake)
                                     : partition.onChange(each.end(), this::wake));
                 }
+                turn.awaitParked(this::wake);
             }
 
             private void wake() {

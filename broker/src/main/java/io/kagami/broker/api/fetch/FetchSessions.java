@@ -1,6 +1,7 @@
 package io.kagami.broker.api.fetch;
 
 import io.kagami.broker.net.Session;
+import io.kagami.broker.partition.ParkedFetch;
 import io.kagami.protocol.codec.SliceRecords;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -9,6 +10,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -79,6 +82,9 @@ final class FetchSessions {
         private final boolean byId;
         private final long createdMs;
         private final Session connection;
+        /** Null for a client, whose requests read all partitions. */
+        private final ActivePartitions active;
+
         private LinkedHashMap<Named, Cached> partitions = new LinkedHashMap<>();
         private int peakSize;
         private int epoch = 1;
@@ -90,6 +96,21 @@ final class FetchSessions {
             this.createdMs = nowMs;
             this.usedMs = nowMs;
             this.connection = connection;
+            this.active = connection.isBroker() ? new ActivePartitions() : null;
+        }
+
+        void add(Cached cached) {
+            partitions.put(cached.wanted.key(), cached);
+            if (active != null) {
+                active.activate(cached.wanted.key());
+            }
+        }
+
+        boolean remove(Named key) {
+            if (active != null) {
+                active.remove(key);
+            }
+            return partitions.remove(key) != null;
         }
     }
 
@@ -150,6 +171,10 @@ final class FetchSessions {
         }
         session.epoch = session.epoch == Integer.MAX_VALUE ? 1 : session.epoch + 1;
         session.usedMs = clock.millis();
+        if (session.active != null) {
+            session.active.onRequest();
+            return new Turn(Errors.NONE, List.of(), session, false, byId, connection);
+        }
         List<Wanted> all = new ArrayList<>(session.partitions.size());
         session.partitions.values().forEach(each -> all.add(each.wanted));
         return new Turn(Errors.NONE, List.copyOf(all), session, false, byId, connection);
@@ -176,17 +201,18 @@ final class FetchSessions {
         named.forEach((key, wanted) -> {
             Cached cached = session.partitions.get(key);
             if (cached == null) {
-                session.partitions.put(key, new Cached(wanted));
+                session.add(new Cached(wanted));
                 partitionsHeld += key.weight();
             } else {
                 cached.wanted = wanted.withKey(cached.wanted.key()); // Keeps one copy of the name.
+                session.add(cached);
             }
         });
         session.peakSize = Math.max(session.peakSize, session.partitions.size());
         for (FetchRequestData.ForgottenTopic topic : request.forgottenTopicsData()) {
             for (int partition : topic.partitions()) {
                 Named key = key(topic.topic(), topic.topicId(), partition, byId);
-                if (session.partitions.remove(key) != null) {
+                if (session.remove(key)) {
                     partitionsHeld -= key.weight();
                 }
             }
@@ -222,10 +248,14 @@ final class FetchSessions {
         return byId ? new Named(null, topicId, partition) : new Named(topic, Uuid.ZERO_UUID, partition);
     }
 
-    /** Null also for the session of another user, which would reveal that user's topics. */
+    /** Null also for the session of another user, which would reveal that user's topics, and for a client that names a follower's. */
     private FetchSession find(int id, Session connection) {
         FetchSession session = sessions.get(id);
-        return session != null && session.connection.user().equals(connection.user()) ? session : null;
+        return session != null
+                        && session.connection.user().equals(connection.user())
+                        && (session.active == null || connection.isBroker())
+                ? session
+                : null;
     }
 
     private void remove(FetchSession session) {
@@ -289,7 +319,7 @@ final class FetchSessions {
         data.forEach((wanted, answer) -> {
             Cached cached = new Cached(wanted);
             remember(cached, answer);
-            session.partitions.put(wanted.key(), cached);
+            session.add(cached);
         });
         partitionsHeld += weight;
         return session.id;
@@ -308,24 +338,27 @@ final class FetchSessions {
                 }
                 return;
             }
-            if (records
-                    || answer.errorCode() != Errors.NONE.code()
-                    || answer.highWatermark() != cached.highWatermark
-                    || answer.logStartOffset() != cached.logStartOffset
-                    || missedLogStart(session, wanted, answer)
-                    || wanted.lacksHighWatermark(answer)
-                    || answer.preferredReadReplica() >= 0
-                    || answer.divergingEpoch().epoch() >= 0) {
+            if (records || differs(session, cached, wanted, answer)) {
                 news.put(wanted, answer);
                 remember(cached, answer);
                 if (records) {
                     // served now, so last in line next time: no partition starves behind a busy one
-                    session.partitions.remove(wanted.key());
-                    session.partitions.put(wanted.key(), cached);
+                    session.remove(wanted.key());
+                    session.add(cached);
                 }
             }
         });
         return news;
+    }
+
+    private static boolean differs(FetchSession session, Cached cached, Wanted wanted, PartitionData answer) {
+        return answer.errorCode() != Errors.NONE.code()
+                || answer.highWatermark() != cached.highWatermark
+                || answer.logStartOffset() != cached.logStartOffset
+                || missedLogStart(session, wanted, answer)
+                || wanted.lacksHighWatermark(answer)
+                || answer.preferredReadReplica() >= 0
+                || answer.divergingEpoch().epoch() >= 0;
     }
 
     /** A follower that did not apply a response, or only truncated its log, cannot join the ISR until it is sent the log start offset again. */
@@ -374,8 +407,53 @@ final class FetchSessions {
             return error;
         }
 
+        private boolean parks() {
+            return session != null && session.active != null;
+        }
+
+        /** Whether the request has no partition, not even a parked one. */
+        boolean isEmpty() {
+            return session == null && partitions.isEmpty();
+        }
+
+        /** Those to read now, which leaves out the parked ones. */
         List<Wanted> partitions() {
-            return partitions;
+            if (!parks()) {
+                return partitions;
+            }
+            List<Wanted> active = new ArrayList<>();
+            synchronized (FetchSessions.this) {
+                session.active.list().forEach(key -> active.add(session.partitions.get(key).wanted));
+            }
+            return active;
+        }
+
+        List<Wanted> allPartitions() {
+            if (parks()) {
+                session.active.activateAll();
+            }
+            return partitions();
+        }
+
+        /** As {@link ActivePartitions#park}, unless the follower must still be sent the data. */
+        boolean park(Wanted wanted, PartitionData data, LongSupplier replicaClock, Predicate<ParkedFetch> replica) {
+            if (!parks()) {
+                return false;
+            }
+            synchronized (FetchSessions.this) {
+                Cached cached = session.partitions.get(wanted.key());
+                return cached != null
+                        && cached.wanted.equals(wanted)
+                        && !differs(session, cached, wanted, data)
+                        && session.active.park(wanted.key(), replicaClock, replica);
+            }
+        }
+
+        /** See {@link ActivePartitions#await}. */
+        void awaitParked(Runnable wake) {
+            if (parks()) {
+                session.active.await(wake);
+            }
         }
 
         /** @param data in the order of {@link #partitions()} */

@@ -1,6 +1,7 @@
 package io.kagami.broker.api.fetch;
 
 import io.kagami.broker.api.fetch.FetchReader.Found;
+import io.kagami.broker.api.fetch.FetchSessions.Turn;
 import io.kagami.broker.api.fetch.FetchSessions.Wanted;
 import io.kagami.broker.core.replication.Divergence;
 import io.kagami.broker.core.replication.FollowerFetch;
@@ -88,6 +89,36 @@ final class FollowerReader {
         }
     }
 
+    /** Returns whether the follower lacks nothing of the partition, so that its session no longer reads it. */
+    boolean park(Turn turn, Wanted wanted, Found found) {
+        PartitionData data = found.data();
+        if (found.atOnce()
+                || wanted.offset() != found.end()
+                || data.highWatermark() != found.end()
+                || !(found.partition() instanceof Replica replica)) {
+            return false;
+        }
+        // The role does not know the last three, so they are compared once their next change would wake the fetch.
+        return turn.park(
+                wanted,
+                data,
+                replica.role().clock(),
+                parked -> replica.role().park(fetchOf(wanted), parked)
+                        && replica.mode() != Partition.Mode.OFFLINE
+                        && replica.leaderEpoch() == wanted.currentLeaderEpoch()
+                        && replica.view().startOffset() == data.logStartOffset());
+    }
+
+    private FollowerFetch fetchOf(Wanted wanted) {
+        return new FollowerFetch(
+                follower,
+                brokerEpoch,
+                wanted.currentLeaderEpoch(),
+                wanted.offset(),
+                wanted.startOffset(),
+                ReadLease.isServing(wanted.highWatermark()));
+    }
+
     private Found readLog(
             Wanted wanted, Replica replica, LogView view, boolean arrived, int bytesMax, boolean atLeastOne) {
         long offset = wanted.offset();
@@ -99,13 +130,7 @@ final class FollowerReader {
         Optional<EpochEnd> diverging = offset < view.startOffset()
                 ? Optional.empty()
                 : Divergence.find(view, offset, wanted.lastFetchedEpoch());
-        FollowerFetch fetch = new FollowerFetch(
-                follower,
-                brokerEpoch,
-                wanted.currentLeaderEpoch(),
-                offset,
-                wanted.startOffset(),
-                ReadLease.isServing(wanted.highWatermark()));
+        FollowerFetch fetch = fetchOf(wanted);
         Optional<LogSlice> slice = Optional.empty();
         if (diverging.isPresent()) {
             data.setDivergingEpoch(new EpochEndOffset()

@@ -129,7 +129,7 @@ public final class RackAwareReader {
         Found found = FetchReader.read(wanted, replica, client.committed(), bytesMax, atLeastOne);
         Errors error = Errors.forCode(found.data().errorCode());
         if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
-            replica.role().lease().suspend(Platform.nanoTime());
+            replica.role().suspendLease(Platform.nanoTime());
         }
         // The second check proves that the read saw the log of this epoch.
         if (found.atOnce() || !mayServe(replica, leaderEpoch)) {

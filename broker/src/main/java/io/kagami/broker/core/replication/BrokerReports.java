@@ -83,6 +83,16 @@ public final class BrokerReports {
         return epochs;
     }
 
+    /** False if {@link #next} has nothing to report of an online, undamaged replica of this partition. */
+    public static boolean mayConcern(PartitionImage partition, int self) {
+        return partition.leader() == PartitionImage.NO_LEADER
+                || partition.offline().contains(self)
+                || partition.mirroring().pending().containsKey(self)
+                || (partition.leader() == self
+                        && (partition.mirroring().pointDue()
+                                || !partition.lost().isEmpty()));
+    }
+
     /** @param image one that the replicas have followed */
     public static Optional<ReplicationChange> next(
             ClusterImage image, BrokerImage self, Collection<LocalReplica> replicas) {

@@ -1,5 +1,7 @@
 package io.kagami.broker.core.replication;
 
+import java.util.function.LongSupplier;
+
 /** What a leader knows of one follower in the current leader epoch. */
 final class FollowerProgress {
     static final long UNKNOWN = -1;
@@ -11,6 +13,8 @@ final class FollowerProgress {
     private long caughtUpMs;
     private long lastFetchMs;
     private long leaderEndAtLastFetch = Long.MAX_VALUE;
+    /** When the follower's session last repeated its fetch; null unless that fetch is at the leader's log end. */
+    private LongSupplier repeatedMs;
 
     /** A follower gets the full lag time from the start of the epoch. */
     FollowerProgress(long nowMs) {
@@ -21,6 +25,7 @@ final class FollowerProgress {
         if (fetch.brokerEpoch() < brokerEpoch) {
             return;
         }
+        unpark();
         brokerEpoch = fetch.brokerEpoch();
         endOffset = fetch.offset();
         startOffset = fetch.startOffset();
@@ -36,6 +41,31 @@ final class FollowerProgress {
         lastFetchMs = nowMs;
     }
 
+    boolean isLast(FollowerFetch fetch) {
+        return fetch.brokerEpoch() == brokerEpoch
+                && fetch.offset() == endOffset
+                && fetch.startOffset() == startOffset
+                && fetch.serving() == serving;
+    }
+
+    void park(LongSupplier lastRepeatedMs) {
+        countRepeats();
+        repeatedMs = lastRepeatedMs;
+    }
+
+    /** Later requests of the session no longer show that the follower is caught up. */
+    void unpark() {
+        countRepeats();
+        repeatedMs = null;
+    }
+
+    private void countRepeats() {
+        if (repeatedMs != null) {
+            lastFetchMs = Math.max(lastFetchMs, repeatedMs.getAsLong());
+            caughtUpMs = Math.max(caughtUpMs, lastFetchMs);
+        }
+    }
+
     long endOffset() {
         return endOffset;
     }
@@ -49,10 +79,12 @@ final class FollowerProgress {
     }
 
     boolean serves(long offset, long nowMs, long recentMs) {
+        countRepeats();
         return serving && nowMs - lastFetchMs <= recentMs && startOffset <= offset && offset <= endOffset;
     }
 
     boolean lags(long nowMs, long lagMaxMs) {
+        countRepeats();
         return nowMs - caughtUpMs > lagMaxMs;
     }
 }

@@ -20,8 +20,21 @@ public final class ReadLease {
 
     private record Confirmation(int leaderEpoch, long offer) {}
 
+    /** Renews the leases of all partitions of one fetch session at once. */
+    public static final class Renewal {
+        private static final Renewal NEVER = new Renewal();
+
+        private volatile Long expiresNanos;
+
+        /** The leader has responded to a fetch that was sent at this time, if only by omitting the unchanged partitions. */
+        public void renew(long sentNanos, int fetchWaitMaxMs) {
+            expiresNanos =
+                    sentNanos + Duration.ofMillis(2 * recentMs(fetchWaitMaxMs)).toNanos();
+        }
+    }
+
     private volatile Confirmation confirmation;
-    private volatile Long expiresNanos;
+    private volatile Renewal renewal = Renewal.NEVER;
     private volatile Long suspendedNanos;
 
     /** How long after a follower's last fetch its leader still sends consumers to it. The lease lasts twice as long, so none is sent back. */
@@ -40,10 +53,18 @@ public final class ReadLease {
                 new Confirmation(leaderEpoch, ownHighWatermark == leaderHighWatermark ? leaderHighWatermark : NO_OFFER);
     }
 
-    /** The leader has responded to a fetch that was sent at this time, if only by omitting the unchanged partition. */
-    public void renew(long sentNanos, int fetchWaitMaxMs) {
-        expiresNanos =
-                sentNanos + Duration.ofMillis(2 * recentMs(fetchWaitMaxMs)).toNanos();
+    /** The leader has responded to a request that put the partition into the session. */
+    public synchronized void join(Renewal session) {
+        renewal = session;
+    }
+
+    /** The partition has left the session. The lease keeps its remaining time. */
+    public synchronized void leave(Renewal session) {
+        if (renewal == session) {
+            Renewal last = new Renewal();
+            last.expiresNanos = session.expiresNanos;
+            renewal = last;
+        }
     }
 
     /** The log may no longer be a prefix of the leader's. */
@@ -66,8 +87,8 @@ public final class ReadLease {
         return last != null && last.leaderEpoch() == leaderEpoch ? last.offer() : UNCONFIRMED;
     }
 
-    public boolean isHeld(int leaderEpoch, long nowNanos) {
-        Long expires = expiresNanos;
+    public synchronized boolean isHeld(int leaderEpoch, long nowNanos) {
+        Long expires = renewal.expiresNanos;
         return expires != null && nowNanos - expires < 0 && isServing(offer(leaderEpoch, nowNanos));
     }
 }

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
  * One replica's part in replication: its watermarks and, while it leads, its followers' progress and the ISR changes that follow from it.
@@ -75,12 +76,14 @@ public final class ReplicaState {
     }
 
     public void appended(long endOffset, long logLastStable) {
+        followers.values().forEach(FollowerProgress::unpark);
         log.appended(endOffset, logLastStable);
         advance();
     }
 
     /** The log was truncated, restarted or reopened. */
     public void replaced(long startOffset, long endOffset, long logLastStable) {
+        followers.values().forEach(FollowerProgress::unpark);
         log = new CommittedPrefix(
                 log.watermarks().within(startOffset, endOffset, logLastStable), endOffset, logLastStable);
         electedAtOffset = Math.min(electedAtOffset, endOffset);
@@ -98,6 +101,36 @@ public final class ReplicaState {
             follower.fetched(fetch, log.endOffset(), nowMs);
             advance();
         }
+    }
+
+    /**
+     * On the leader: counts each request of the follower's session as a repetition of its last fetch, until the log changes.
+     *
+     * @return false, without effect, unless the follower is in the ISR and at the log end, and all records are committed
+     */
+    public boolean park(FollowerFetch fetch, LongSupplier repeatedMs) {
+        FollowerProgress follower = followers.get(fetch.replica());
+        boolean idle = follower != null
+                && follower.isLast(fetch)
+                && fetch.leaderEpoch() == image.leaderEpoch()
+                && fetch.offset() == log.endOffset()
+                && fetch.offset() == log.watermarks().high()
+                && image.isr().contains(fetch.replica());
+        if (idle) {
+            follower.park(repeatedMs);
+        }
+        return idle;
+    }
+
+    /** Whether time alone cannot cause an {@link #isrChange}: none is proposed, and all members are at the log end. */
+    public boolean isIdle() {
+        for (Map.Entry<Integer, FollowerProgress> follower : followers.entrySet()) {
+            if (follower.getValue().endOffset() != log.endOffset()
+                    && image.isr().contains(follower.getKey())) {
+                return false;
+            }
+        }
+        return proposed == null;
     }
 
     private void advance() {

@@ -12,10 +12,12 @@ class ReadLeaseTest {
     private static final int WAIT_MS = 500;
 
     private final ReadLease lease = new ReadLease();
+    private final ReadLease.Renewal session = new ReadLease.Renewal();
 
     private void grant(long nanos) {
         lease.confirm(EPOCH, 10, 10);
-        lease.renew(nanos, WAIT_MS);
+        session.renew(nanos, WAIT_MS);
+        lease.join(session);
     }
 
     @ParameterizedTest
@@ -37,10 +39,22 @@ class ReadLeaseTest {
     }
 
     @Test
+    void onlyTheSessionThatHasThePartitionRenewsIt() {
+        grant(0);
+        lease.leave(new ReadLease.Renewal());
+        session.renew(SECOND, WAIT_MS);
+        lease.leave(session);
+        session.renew(2 * SECOND, WAIT_MS);
+
+        assertThat(lease.isHeld(EPOCH, 4 * SECOND - 1)).isTrue();
+        assertThat(lease.isHeld(EPOCH, 4 * SECOND)).isFalse();
+    }
+
+    @Test
     void aRenewalDoesNotUndoARevocation() {
         grant(0);
         lease.revoke();
-        lease.renew(0, WAIT_MS);
+        session.renew(0, WAIT_MS);
 
         assertThat(lease.isHeld(EPOCH, 0)).isFalse();
     }

@@ -26,8 +26,9 @@ class ReplicationMutantsTest {
                     mix -> mix.only(Fault.DELAY),
                     edit(
                             "broker/api/fetch/FollowerReader",
-                            "wanted.currentLeaderEpoch(), offset, wanted",
-                            "wanted.currentLeaderEpoch(), view.endOffset(), wanted")),
+                            "fetch = fetchOf(wanted);",
+                            "fetch = new FollowerFetch(follower, brokerEpoch, wanted.currentLeaderEpoch(),"
+                                    + " view.endOffset(), wanted.startOffset(), fetchOf(wanted).serving());")),
             mutant(
                     "the high watermark rises below the minimum ISR",
                     LOSS,
