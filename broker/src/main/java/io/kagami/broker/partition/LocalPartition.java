@@ -541,7 +541,7 @@ final class LocalPartition implements Replica {
     private void switchTo(Mode wanted) {
         if (mode != wanted) {
             mirrorClosed = false;
-            LOG.info("{} is {} now, it was {}", this, wanted, mode);
+            LOG.debug("{} is {} now, it was {}", this, wanted, mode);
             common = 0; // what was written here need not be at the source
             sourceEnd = -1;
             mode = wanted;

@@ -75,7 +75,7 @@ final class ReplicaChanges {
         int countAfter = after == null ? 0 : after.partitions();
         int kept = change.deletes() ? 0 : Math.min(countBefore, countAfter);
         for (int i = 0; i < Math.max(countBefore, countAfter); i++) {
-            if (i >= kept || before.partition(i) != after.partition(i)) {
+            if (i >= kept || !before.partition(i).equals(after.partition(i))) {
                 visit((after == null ? before : after).name(), i);
             }
         }

@@ -68,6 +68,19 @@ class ReplicaStateTest {
     }
 
     @Test
+    void aParkedFollowerLeavesTheIsrEvenIfItsSessionNeverHearsOfTheAppend() {
+        fetch(2, 0);
+        assertThat(leader.park(new FollowerFetch(2, cluster.epoch(2), 0, 0, 0, false), () -> nowMs))
+                .isTrue();
+        leader.appended(1, 1);
+        fetch(3, 1);
+        nowMs += LAG_MAX_MS + 1;
+
+        assertThat(leader.isIdle()).isFalse();
+        assertThat(isrChange().orElseThrow().members()).containsOnlyKeys(1, 3);
+    }
+
+    @Test
     void aFollowerThatKeepsUpStaysInSyncAndASilentOneLeaves() {
         for (int end = 1; end <= 20; end++) {
             nowMs += 100;
