@@ -17,12 +17,17 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.LedgerJson;
+import io.kagami.broker.core.mirror.StoreKey;
 import io.kagami.broker.mirror.ledger.LedgerCalls;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Line;
 import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.broker.mirror.shard.LogBytes;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateCalls;
+import io.kagami.broker.mirror.state.StateCalls.Change;
+import io.kagami.broker.mirror.state.StateCalls.Proposal;
+import io.kagami.broker.mirror.state.StateCalls.StopPosition;
+import io.kagami.broker.mirror.state.StateCalls.Write;
 import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
@@ -70,6 +75,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -252,15 +258,32 @@ class StoresTest {
         StateCalls.Writer former = new StateCalls.Writer(
                 id, 1, cluster.image().partition(id).orElseThrow().electedEpoch() - 1);
         LastPosition position = new LastPosition(cluster.image().index(), "m", 4, 100, 5);
-        StateCalls.Rows before = get(shard.read(id));
-        for (CompletionStage<?> write : List.of(
-                shard.propose(former, "m", in(Phase.FAILED), Integer.MAX_VALUE, 1),
-                shard.putPosition(former, "source", position),
-                shard.lowerPositions(former, 0),
-                shard.putOffsets(0, 2, "m", Map.of()))) {
-            assertThatThrownBy(() -> get(write)).hasMessageContaining("no longer");
-        }
-        assertThat(get(shard.read(id))).isEqualTo(before);
+        long incarnation = cluster.image().topic(ID).orElseThrow().incarnation();
+        int number = new StoreKey.OfCuts(ID, incarnation, 0).shard(4);
+        StateCalls.Writer leader = new StateCalls.Writer(id, 1, former.electedEpoch() + 1);
+        Change fail = Change.of(new Proposal("m", in(Phase.FAILED), Integer.MAX_VALUE, 1));
+        List<StateCalls.Rows> before = get(shard.readAll(number, List.of(id)));
+
+        List<Write> stale = List.of(
+                new Write(former, incarnation, fail),
+                new Write(former, incarnation, Change.of(new StopPosition("source", position))),
+                new Write(former, incarnation, Change.truncation(0)),
+                new Write(leader, incarnation - 1, fail));
+        assertThat(get(shard.writeAll(number, stale)))
+                .extracting(written -> Errors.forCode(written.error()))
+                .containsExactly(
+                        Errors.FENCED_LEADER_EPOCH,
+                        Errors.FENCED_LEADER_EPOCH,
+                        Errors.FENCED_LEADER_EPOCH,
+                        Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        assertThatThrownBy(() -> get(shard.putOffsets(0, 2, "m", Map.of()))).hasMessageContaining("no longer");
+        assertThat(get(shard.readAll(number, List.of(id)))).isEqualTo(before);
+
+        Write valid = new Write(leader, incarnation, fail);
+        assertThat(get(shard.writeAll(number, List.of(stale.get(0), valid, valid))))
+                .extracting(written -> Errors.forCode(written.error()))
+                .containsExactly(Errors.FENCED_LEADER_EPOCH, Errors.NONE, Errors.FENCED_STATE_EPOCH);
+        assertThat(get(states.read(id)).state().state().phase()).isEqualTo(Phase.FAILED);
     }
 
     @Test

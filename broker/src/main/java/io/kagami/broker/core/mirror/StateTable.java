@@ -3,8 +3,6 @@ package io.kagami.broker.core.mirror;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
-import io.kagami.protocol.LongNames;
-import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -76,19 +74,21 @@ public final class StateTable {
     public final class Batch {
         private final Map<StoreKey, Object> changed = new LinkedHashMap<>();
 
-        private long groupBytes;
+        private final Map<StoreKey, StoreRow> rows = new LinkedHashMap<>();
+        private long bytes;
 
         private Batch() {}
 
-        /** The size of the group IDs in the keys, which are the only long texts that a client chooses. */
-        public long groupBytes() {
-            return groupBytes;
+        /** The size of all keys and values, including those that a later write has replaced. */
+        public long bytes() {
+            return bytes;
         }
 
-        private void count(StoreKey key) {
-            if (key instanceof StoreKey.OfSynced of) {
-                groupBytes += LongNames.bytes(of.group());
-            }
+        private void write(StoreKey key, Object value) {
+            StoreRow row = new StoreRow(StoreRecords.key(key), encode(value));
+            changed.put(key, value);
+            rows.put(key, row);
+            bytes += row.key().length + (value == null ? 0 : row.value().length);
         }
 
         /**
@@ -116,7 +116,7 @@ public final class StateTable {
             long recoveryIndex = stored == null ? 0 : stored.state().recoveryIndex();
             PartitionState accepted =
                     StoreRecords.fit(next.recovered(recoveryIndex), Math.addExact(storedEpoch, 1), codes);
-            changed.put(key, new StoredState(accepted, leaderEpoch));
+            write(key, new StoredState(accepted, leaderEpoch));
             return accepted;
         }
 
@@ -130,7 +130,7 @@ public final class StateTable {
             if (stored != null && stored.stopId() == position.stopId()) {
                 return stored;
             }
-            changed.put(key, position);
+            write(key, position);
             return position;
         }
 
@@ -138,20 +138,19 @@ public final class StateTable {
         public void lower(StoreKey.OfPosition key, long endOffset) {
             LastPosition stored = (LastPosition) (changed.containsKey(key) ? changed.get(key) : positions.get(key));
             if (stored != null && stored.endOffset() > endOffset) {
-                changed.put(key, stored.lowered(endOffset));
+                write(key, stored.lowered(endOffset));
             }
         }
 
         /** For the clusters that have copied what goes. */
         public void cut(StoreKey.OfCuts key, long endOffset, long nowMs) {
             Cuts stored = (Cuts) (changed.containsKey(key) ? changed.get(key) : cuts.get(key));
-            changed.put(key, (stored == null ? Cuts.NONE : stored).with(endOffset, nowMs));
+            write(key, (stored == null ? Cuts.NONE : stored).with(endOffset, nowMs));
         }
 
         /** The last one counts. */
         public void put(StoreKey.OfSynced key, long offset) {
-            changed.put(key, offset);
-            count(key);
+            write(key, offset);
         }
 
         /** Keeps a value that this batch has written. */
@@ -167,16 +166,13 @@ public final class StateTable {
                     || synced.containsKey(key)
                     || cuts.containsKey(key);
             if (known || changed.containsKey(key)) {
-                changed.put(key, null);
-                count(key);
+                write(key, null);
             }
         }
 
         /** To be written together. */
         public List<StoreRow> rows() {
-            List<StoreRow> rows = new ArrayList<>();
-            changed.forEach((key, value) -> rows.add(new StoreRow(StoreRecords.key(key), bytes(value))));
-            return rows;
+            return List.copyOf(rows.values());
         }
 
         /** They are durable. */
@@ -185,7 +181,7 @@ public final class StateTable {
         }
     }
 
-    private static byte[] bytes(Object value) {
+    private static byte[] encode(Object value) {
         if (value == null) {
             return null;
         }

@@ -13,12 +13,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Proposes the items of many partitions in few metadata records: those that arrive during one proposal share the next. Each record costs the
- * mirror a pass over its partitions, so in a large cluster the next record lingers unless it is full. Thread-safe.
+ * Proposes the items of many partitions in few metadata records: those that arrive during one proposal share the next. Each record costs every
+ * node an fsync and a publication, so in a large cluster the next record lingers unless it is full. Thread-safe.
  */
 final class ChangeBatcher<T> {
     private static final int PARTITIONS_PER_LINGER_MS = 20;
-    private static final long LINGER_MAX_MS = 500;
+    private static final long LINGER_MAX_MS = 100;
 
     private record Item<T>(T value, CompletableFuture<ClusterImage> applied) {}
 

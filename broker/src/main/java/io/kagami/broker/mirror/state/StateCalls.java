@@ -6,6 +6,7 @@ import io.kagami.broker.core.mirror.StoredState;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
@@ -41,19 +42,44 @@ public interface StateCalls {
         static final Rows NONE = new Rows(-1, -1, null, null, Map.of(), Cuts.NONE, null);
     }
 
-    /** @param error NONE, FENCED_LEADER_EPOCH or FENCED_STATE_EPOCH by the stored epochs */
-    record Proposed(short error, String message, PartitionState accepted, Rows rows) {}
+    record Proposal(String mirror, PartitionState next, int leaderEpoch, int expectedStateEpoch) {}
 
-    CompletionStage<Rows> read(PartitionId partition);
+    record StopPosition(String sourceClusterId, LastPosition position) {}
 
-    CompletionStage<Proposed> propose(
-            Writer writer, String mirror, PartitionState next, int leaderEpoch, int expectedStateEpoch);
+    record Completeness(StoreKey.OfSynced key, long value) {}
 
-    CompletionStage<Rows> putPosition(Writer writer, String sourceClusterId, LastPosition position);
+    /** Exactly one component is not null. */
+    record Change(Proposal state, StopPosition stop, Long truncatedTo, Completeness completeness) {
+        public static Change of(Proposal state) {
+            return new Change(state, null, null, null);
+        }
 
-    CompletionStage<Rows> lowerPositions(Writer writer, long endOffset);
+        public static Change of(StopPosition stop) {
+            return new Change(null, stop, null, null);
+        }
 
-    CompletionStage<Rows> putCompleteness(Writer writer, StoreKey.OfSynced key, long value);
+        public static Change of(Completeness completeness) {
+            return new Change(null, null, null, completeness);
+        }
+
+        public static Change truncation(long endOffset) {
+            return new Change(null, null, endOffset, null);
+        }
+    }
+
+    /** @param incarnation of the topic, which may be deleted and mirrored again with the same ID while the write is queued */
+    record Write(Writer writer, long incarnation, Change change) {}
+
+    /**
+     * @param accepted the stored state of a successful proposal, else null
+     * @param rows null if the write was refused for another reason than the stored epochs
+     */
+    record Written(short error, String message, PartitionState accepted, Rows rows) {}
+
+    CompletionStage<List<Rows>> readAll(int shard, List<PartitionId> partitions);
+
+    /** Commits the writes together. Each is accepted or refused on its own. */
+    CompletionStage<List<Written>> writeAll(int shard, List<Write> writes);
 
     /** Sends each group ID once; the inner keys have no group. */
     CompletionStage<Map<String, Map<StoreKey.OfSynced, Long>>> readOffsetsByGroup(int shard, String mirror);

@@ -18,6 +18,7 @@ import io.kagami.broker.mirror.shard.LedShards.Shard;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateCalls.Rows;
 import io.kagami.log.disk.SpaceFloor.Writer;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
@@ -32,8 +33,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -107,7 +108,7 @@ final class StateShards implements StateCalls, AutoCloseable {
 
         @Override
         public long bytes() {
-            return batch.groupBytes();
+            return batch.bytes();
         }
 
         @Override
@@ -203,14 +204,17 @@ final class StateShards implements StateCalls, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Rows> read(PartitionId partition) {
-        return afterEarlierWrites(shardOf(partition), held -> rows(held, partition));
+    public CompletionStage<List<Rows>> readAll(int shard, List<PartitionId> partitions) {
+        return afterEarlierWrites(
+                shard, held -> partitions.stream().map(id -> rows(held, id)).toList());
     }
 
     /** Returns the partition's topic. */
-    private TopicImage requireLeader(Writer writer) {
+    private TopicImage requireLeader(Writer writer, long incarnation) {
         ClusterImage image = cluster.image();
-        PartitionImage partition = image.partition(writer.partition())
+        Optional<TopicImage> owner =
+                image.topic(writer.partition().topicId()).filter(found -> found.incarnation() == incarnation);
+        PartitionImage partition = owner.flatMap(found -> image.partition(writer.partition()))
                 .orElseThrow(
                         () -> new Refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "The partition no longer exists."));
         if (writer.electedEpoch() != Writer.ANY_EPOCH
@@ -218,67 +222,59 @@ final class StateShards implements StateCalls, AutoCloseable {
             throw new Refused(
                     Errors.FENCED_LEADER_EPOCH.code(), "node " + writer.node() + " no longer leads the partition");
         }
-        return image.topic(writer.partition().topicId()).orElseThrow();
-    }
-
-    private CompletionStage<Rows> write(Writer writer, BiConsumer<TopicImage, Writes> change) {
-        Shard<Writes, Held> shard = shards.get(shardOf(writer.partition()));
-        return shard.submit(writes -> {
-                    change.accept(requireLeader(writer), writes);
-                    return null;
-                })
-                .thenApply(done -> rows(shard.contents(), writer.partition()));
+        return owner.orElseThrow();
     }
 
     @Override
-    public CompletionStage<Proposed> propose(
-            Writer writer, String mirror, PartitionState next, int leaderEpoch, int expectedStateEpoch) {
-        PartitionId id = writer.partition();
-        Shard<Writes, Held> shard = shards.get(shardOf(id));
-        return shard.submit(writes -> {
-                    StoreKey.OfState key = new StoreKey.OfState(
-                            mirror, id.topicId(), requireLeader(writer).incarnation(), id.partition());
-                    boolean codes = cluster.image().brokers().storesStatusCodes();
-                    try {
-                        PartitionState accepted =
-                                writes.batch().propose(key, next, leaderEpoch, expectedStateEpoch, codes);
-                        return new Proposed((short) 0, null, accepted, null);
-                    } catch (FencedWrite fenced) {
-                        return new Proposed(fenced.error().code(), fenced.getMessage(), null, null);
-                    }
-                })
-                .thenApply(outcome -> new Proposed(
-                        outcome.error(), outcome.message(), outcome.accepted(), rows(shard.contents(), id)));
+    public CompletionStage<List<Written>> writeAll(int shard, List<Write> writes) {
+        return shards.get(shard)
+                .submit(batch ->
+                        writes.stream().map(write -> decide(write, batch)).toList())
+                .thenApply(results -> results.stream().map(Supplier::get).toList());
     }
 
-    @Override
-    public CompletionStage<Rows> putPosition(Writer writer, String sourceClusterId, LastPosition position) {
-        return write(writer, (owner, writes) -> {
-            writes.held().sources.add(sourceClusterId);
-            writes.batch()
-                    .put(
-                            new StoreKey.OfPosition(
-                                    sourceClusterId,
-                                    owner.id(),
-                                    writer.partition().partition()),
-                            position);
-        });
+    /** The result is to be read when the batch is committed. */
+    private Supplier<Written> decide(Write write, Writes writes) {
+        PartitionId id = write.writer().partition();
+        try {
+            PartitionState accepted =
+                    add(requireLeader(write.writer(), write.incarnation()), id.partition(), write.change(), writes);
+            return () -> new Written(Errors.NONE.code(), null, accepted, rows(writes.held(), id));
+        } catch (FencedWrite fenced) {
+            return () -> new Written(fenced.error().code(), fenced.getMessage(), null, rows(writes.held(), id));
+        } catch (RuntimeException refusal) {
+            return () -> new Written(Refused.codeOf(refusal), Texts.reason(refusal), null, null);
+        }
     }
 
-    @Override
-    public CompletionStage<Rows> lowerPositions(Writer writer, long endOffset) {
-        int partition = writer.partition().partition();
-        return write(writer, (owner, writes) -> {
-            writes.batch()
-                    .cut(new StoreKey.OfCuts(owner.id(), owner.incarnation(), partition), endOffset, clock.millis());
-            writes.held().sources.forEach(source -> writes.batch()
-                    .lower(new StoreKey.OfPosition(source, owner.id(), partition), endOffset));
-        });
-    }
-
-    @Override
-    public CompletionStage<Rows> putCompleteness(Writer writer, StoreKey.OfSynced key, long value) {
-        return write(writer, (owner, writes) -> writes.batch().put(key, value));
+    /** Returns the accepted state of a proposal, else null. */
+    private PartitionState add(TopicImage owner, int partition, Change change, Writes writes) {
+        StateTable.Batch batch = writes.batch();
+        Proposal proposal = change.state();
+        if (proposal != null) {
+            return batch.propose(
+                    new StoreKey.OfState(proposal.mirror(), owner.id(), owner.incarnation(), partition),
+                    proposal.next(),
+                    proposal.leaderEpoch(),
+                    proposal.expectedStateEpoch(),
+                    cluster.image().brokers().storesStatusCodes());
+        }
+        if (change.stop() != null) {
+            String source = change.stop().sourceClusterId();
+            writes.held().sources.add(source);
+            batch.put(
+                    new StoreKey.OfPosition(source, owner.id(), partition),
+                    change.stop().position());
+        } else if (change.truncatedTo() != null) {
+            long endOffset = change.truncatedTo();
+            batch.cut(new StoreKey.OfCuts(owner.id(), owner.incarnation(), partition), endOffset, clock.millis());
+            for (String source : writes.held().sources) {
+                batch.lower(new StoreKey.OfPosition(source, owner.id(), partition), endOffset);
+            }
+        } else {
+            batch.put(change.completeness().key(), change.completeness().value());
+        }
+        return null;
     }
 
     @Override
@@ -320,7 +316,8 @@ final class StateShards implements StateCalls, AutoCloseable {
                             .takeWhile(key -> writes.bytes() < GroupCommit.BATCH_BYTES_MAX)
                             .forEach(writes.batch()::forget);
                     table.positions().forEach((key, position) -> {
-                        if (!StoredKeys.isCurrent(image, key, position)) {
+                        if (writes.bytes() < GroupCommit.BATCH_BYTES_MAX
+                                && !StoredKeys.isCurrent(image, key, position)) {
                             writes.batch().forgetUnlessReplaced(key);
                         }
                     });

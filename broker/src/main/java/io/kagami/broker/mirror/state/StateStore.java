@@ -12,10 +12,17 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.core.mirror.StoreKey;
 import io.kagami.broker.core.mirror.StoredKeys;
+import io.kagami.broker.mirror.shard.ShardBatcher;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.shard.ShardRouter;
+import io.kagami.broker.mirror.state.StateCalls.Change;
+import io.kagami.broker.mirror.state.StateCalls.Completeness;
+import io.kagami.broker.mirror.state.StateCalls.Proposal;
 import io.kagami.broker.mirror.state.StateCalls.Rows;
+import io.kagami.broker.mirror.state.StateCalls.StopPosition;
+import io.kagami.broker.mirror.state.StateCalls.Write;
 import io.kagami.broker.mirror.state.StateCalls.Writer;
+import io.kagami.broker.mirror.state.StateCalls.Written;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
@@ -36,7 +43,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
@@ -47,6 +53,13 @@ import org.apache.kafka.common.protocol.Errors;
  * partitions that this broker leads and the mirrors that it coordinates, which nobody else writes. Thread-safe; nothing blocks.
  */
 public final class StateStore implements MirrorJournal, SyncedOffsets, AutoCloseable {
+    /** Each shard in a round of writes costs an fsync on all its replicas, so the pause after the round grows with their number. */
+    private static final long PAUSE_PER_SHARD_MS = 20;
+
+    private static final long PAUSE_MAX_MS = 500;
+    /** A small cluster has few writes to collect, and pauses less. */
+    private static final int PARTITIONS_PER_PAUSE_MS = 20;
+
     /** The copy of one partition's records, and the elected epoch in which they were read. */
     private record Claim(int electedEpoch, Rows rows) {}
 
@@ -54,6 +67,8 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     private final InternalTopic topic;
     private final StateShards local;
     private final ShardRouter<StateCalls> router;
+    private final ShardBatcher<PartitionId, Rows> readRounds;
+    private final ShardBatcher<Write, Written> writeRounds;
     private final CurrentImage currentImage;
     private final CompletableFuture<Void> loaded = new CompletableFuture<>();
     private final Map<PartitionId, Claim> claims = new ConcurrentHashMap<>();
@@ -65,7 +80,16 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         this.topic = topic;
         this.local = new StateShards(node, topic);
         this.router = new ShardRouter<>(cluster, node.calls(), topic.name(), StateCalls.class, local);
+        this.readRounds = new ShardBatcher<>(this::readAll, shards -> pauseMs(1));
+        this.writeRounds = new ShardBatcher<>(
+                (number, writes) -> router.call(number, shard -> shard.writeAll(number, writes)), this::pauseMs);
         this.currentImage = new CurrentImage(cluster);
+    }
+
+    private long pauseMs(int shards) {
+        return Math.min(
+                Math.min(PAUSE_MAX_MS, shards * PAUSE_PER_SHARD_MS),
+                cluster.image().partitions() / PARTITIONS_PER_PAUSE_MS);
     }
 
     /** Loads the shards that this broker leads at startup. A member of a larger cluster starts fenced and leads none. */
@@ -122,9 +146,17 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
 
     /** From the shard's leader. */
     public CompletableFuture<Rows> read(PartitionId id) {
-        return topic.partitions() == 0
-                ? CompletableFuture.completedFuture(Rows.NONE)
-                : router.call(local.shardOf(id), shard -> shard.read(id));
+        if (topic.partitions() == 0) {
+            return CompletableFuture.completedFuture(Rows.NONE);
+        }
+        // A single node reads from memory, within this call.
+        return cluster.image().brokers().singleNode()
+                ? readAll(local.shardOf(id), List.of(id)).thenApply(rows -> rows.get(0))
+                : readRounds.submit(local.shardOf(id), id);
+    }
+
+    private CompletableFuture<List<Rows>> readAll(int number, List<PartitionId> ids) {
+        return router.call(number, shard -> shard.readAll(number, ids));
     }
 
     @Override
@@ -203,24 +235,28 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                 .thenApply(rows -> new KnownCommon.Memory(position(rows, clusterId), rows.cuts()));
     }
 
-    private <T> CompletionStage<T> write(
-            Writer writer, Function<StateCalls, CompletionStage<T>> change, Function<T, Rows> rowsOf) {
+    private CompletionStage<Written> write(Writer writer, Change change) {
         PartitionId id = writer.partition();
+        long incarnation =
+                cluster.image().topic(id.topicId()).map(TopicImage::incarnation).orElse(-1L);
         return topic.ensure()
-                .thenCompose(exists -> router.call(local.shardOf(id), change))
-                .thenApply(result -> {
+                .thenCompose(exists -> writeRounds.submit(local.shardOf(id), new Write(writer, incarnation, change)))
+                .thenApply(written -> {
+                    if (written.rows() == null) {
+                        throw new Refused(written.error(), written.message());
+                    }
                     claims.computeIfPresent(
-                            id,
-                            (key, claim) -> new Claim(claim.electedEpoch(), newer(claim.rows(), rowsOf.apply(result))));
-                    return result;
+                            id, (key, claim) -> new Claim(claim.electedEpoch(), newer(claim.rows(), written.rows())));
+                    if (written.error() != 0) {
+                        throw new Fenced(written.error(), written.message());
+                    }
+                    return written;
                 });
     }
 
-    private CompletionStage<Rows> write(
-            Uuid topicId, int partition, BiFunction<StateCalls, Writer, CompletionStage<Rows>> change) {
-        return asLeader(
-                new PartitionId(topicId, partition),
-                writer -> write(writer, shard -> change.apply(shard, writer), Function.identity()));
+    private CompletionStage<Rows> write(Uuid topicId, int partition, Change change) {
+        return asLeader(new PartitionId(topicId, partition), writer -> write(writer, change))
+                .thenApply(Written::rows);
     }
 
     private <T> CompletionStage<T> asLeader(PartitionId id, Function<Writer, CompletionStage<T>> work) {
@@ -262,16 +298,8 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                     MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code(),
                     "Topic '" + image.name() + "' does not belong to the mirror '" + partition.mirror() + "'.");
         }
-        return write(
-                        writer,
-                        shard -> shard.propose(writer, partition.mirror(), next, leaderEpoch, expectedStateEpoch),
-                        StateCalls.Proposed::rows)
-                .thenApply(proposed -> {
-                    if (proposed.error() != 0) {
-                        throw new Fenced(proposed.error(), proposed.message());
-                    }
-                    return proposed.accepted();
-                });
+        return write(writer, Change.of(new Proposal(partition.mirror(), next, leaderEpoch, expectedStateEpoch)))
+                .thenApply(Written::accepted);
     }
 
     private static <T> CompletionStage<T> refused(short error, String message) {
@@ -281,7 +309,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     @Override
     public CompletionStage<LastPosition> putLastPosition(
             String sourceClusterId, Uuid topicId, int partition, LastPosition position) {
-        return write(topicId, partition, (shard, writer) -> shard.putPosition(writer, sourceClusterId, position))
+        return write(topicId, partition, Change.of(new StopPosition(sourceClusterId, position)))
                 .thenApply(rows -> position(rows, sourceClusterId)
                         .orElseThrow(() -> new Refused(
                                 Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "The partition no longer exists.")));
@@ -289,8 +317,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
 
     @Override
     public CompletionStage<Void> lowerPositions(Uuid topicId, int partition, long endOffset) {
-        return write(topicId, partition, (shard, writer) -> shard.lowerPositions(writer, endOffset))
-                .thenApply(rows -> null);
+        return write(topicId, partition, Change.truncation(endOffset)).thenApply(rows -> null);
     }
 
     @Override
@@ -347,10 +374,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
             Map<Integer, Map<StoreKey.OfSynced, Long>> byShard = new HashMap<>();
             values.forEach((key, value) -> storeKey(mirror, key).ifPresent(stored -> {
                 if (key.group() == null) {
-                    writes.add(write(
-                                    key.topicId(),
-                                    key.partition(),
-                                    (shard, writer) -> shard.putCompleteness(writer, stored, value))
+                    writes.add(write(key.topicId(), key.partition(), Change.of(new Completeness(stored, value)))
                             .toCompletableFuture());
                 } else if (!key.isGroupType() || cluster.image().brokers().storesStatusCodes()) {
                     byShard.computeIfAbsent(stored.shard(topic.partitions()), number -> new HashMap<>())
@@ -394,6 +418,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     /** Before the partitions close. What is being written still ends. */
     @Override
     public void close() {
+        writeRounds.flush();
         local.close();
     }
 }

@@ -10,6 +10,7 @@ import io.kagami.broker.core.mirror.StoredState;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -71,7 +72,7 @@ class GroupCommitTest {
 
         @Override
         public long bytes() {
-            return batch.groupBytes();
+            return batch.bytes();
         }
 
         @Override
@@ -109,6 +110,24 @@ class GroupCommitTest {
         assertThat(all).allMatch(each -> each.join().stateEpoch() == 1);
         assertThat(store.shown.states()).hasSize(1000);
         assertThat(log.forces).isEqualTo(2);
+    }
+
+    @Test
+    void statesWithLongErrorsAreCommittedInBatchesOfBoundedSize() {
+        log.runAll();
+        log.forces = 0;
+        PartitionState failed =
+                new PartitionState(Phase.FAILED, 0, null, -1, StatusCode.UNCLASSIFIED.of("x".repeat(3000)));
+        for (int i = 0; i < 1000; i++) {
+            StoreKey.OfState key = key(i);
+            store.commits.submit(writes -> writes.batch().propose(key, failed, 1, 0, true));
+        }
+        log.runAll();
+
+        assertThat(store.shown.states()).hasSize(1000);
+        assertThat(log.forces)
+                .as("the first write, and 3 MB in batches of 1 MiB")
+                .isEqualTo(4);
     }
 
     @Test
