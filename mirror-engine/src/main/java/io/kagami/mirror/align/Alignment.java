@@ -89,11 +89,15 @@ public final class Alignment {
             attempt(run, 1);
             return;
         }
-        mirror.executor().post(() -> {
-            if (run.current().getAsBoolean()) {
+        // This node's metadata may be older than that from which the coordinator created the topic.
+        Runnable judge = () -> {
+            if (source.same(part.fetch().sourceKey())) {
+                attempt(run, 1);
+            } else if (run.current().getAsBoolean()) {
                 part.owner().failed(guard.anotherTopic(part));
             }
-        });
+        };
+        source.sharedMetadata(List.of(part.id().topic()), metadata -> judge.run(), failure -> judge.run());
     }
 
     /** Finds what the first alignment of an existing topic would truncate, and changes nothing. */
@@ -347,7 +351,7 @@ public final class Alignment {
         mirror.executor()
                 .after(
                         delay,
-                        () -> source.metadata(
+                        () -> source.sharedMetadata(
                                 List.of(run.part().id().topic()), metadata -> retry.run(), failure -> retry.run()));
     }
 

@@ -44,7 +44,7 @@ final class TruncationGuard {
     }
 
     private void request(PartitionAlignment part, Runnable proceed, Consumer<Failure> refused) {
-        source.metadata(
+        source.sharedMetadata(
                 List.of(part.id().topic()),
                 metadata -> {
                     ClusterMetadata.Topic topic =

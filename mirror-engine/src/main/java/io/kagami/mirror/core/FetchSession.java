@@ -37,7 +37,7 @@ public final class FetchSession<K> {
     /** What is asked least recently comes first, so that a server without sessions starves nobody. */
     private final Map<K, Entry> entries = new LinkedHashMap<>();
     /** Changed since the last request, in order of change. */
-    private final Set<K> dirty = new LinkedHashSet<>();
+    private Set<K> dirty = new LinkedHashSet<>();
     /** What the server's session holds. */
     private final Set<K> atServer = new HashSet<>();
     /** Part of {@link #atServer} that was removed here. */
@@ -102,7 +102,7 @@ public final class FetchSession<K> {
         }
         toForget.forEach(atServer::remove);
         atServer.addAll(toSend.keySet());
-        dirty.clear();
+        dirty = new LinkedHashSet<>(); // clear() would cost as much as the largest request so far
         forgotten.clear();
         return new Plan<>(number, sessionId, sessionEpoch, full, toSend, toForget);
     }

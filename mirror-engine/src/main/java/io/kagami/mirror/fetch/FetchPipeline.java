@@ -71,6 +71,7 @@ public final class FetchPipeline {
     public PartitionFetch add(MirrorPartition id, Uuid sourceTopicId, PartitionOwner owner) {
         PartitionFetch part = new PartitionFetch(mirror, source, id, sourceTopicId, owner);
         partitions.add(part);
+        priority.add(part);
         compaction.begin(part);
         mirror.local().pendingWrites(id).ifPresent(writes -> inherit(part, writes));
         return part;
@@ -90,6 +91,7 @@ public final class FetchPipeline {
 
     public void remove(PartitionFetch part) {
         partitions.remove(part);
+        priority.remove(part);
         stop(part);
     }
 
@@ -184,7 +186,8 @@ public final class FetchPipeline {
     /** @param fraction of the mirror's active partitions that this node leads */
     public void throttleShare(double fraction) {
         if (throttle.share(fraction)) {
-            configured();
+            throttle.configured();
+            pool.all().forEach(SourceFetcher::rateChanged);
         }
     }
 

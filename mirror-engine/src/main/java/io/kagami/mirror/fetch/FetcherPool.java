@@ -153,7 +153,7 @@ final class FetcherPool {
                 then.accept(part);
             }
         };
-        source.metadata(
+        source.sharedMetadata(
                 names,
                 metadata -> some.forEach(part -> current.accept(
                         part, source.same(part.sourceKey()) ? same : other -> leaderError(other, false))),
@@ -210,7 +210,7 @@ final class FetcherPool {
             refreshing = false;
             return;
         }
-        source.metadata(
+        source.sharedMetadata(
                 topics,
                 metadata -> {
                     refreshing = false;

@@ -7,7 +7,9 @@ import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
 
 /**
@@ -25,7 +27,7 @@ final class PriorityGate {
     /** The source's end offsets at the previous check. */
     private final Map<PartitionFetch, Long> ends = new HashMap<>();
 
-    private final Map<String, Boolean> chosen = new HashMap<>();
+    private final Set<PartitionFetch> chosen = new LinkedHashSet<>();
     private TopicSelector selector;
     private MirrorExecutor.Cancel timer = () -> {};
     private boolean checking;
@@ -49,10 +51,22 @@ final class PriorityGate {
     void configured() {
         selector = mirror.config().priority();
         chosen.clear();
+        parts.get().forEach(this::add);
         if (!checking && !selector.isEmpty()) {
             checking = true;
             timer = mirror.executor().after(CHECK_MS, this::check);
         }
+    }
+
+    void add(PartitionFetch part) {
+        if (selector.includes(part.id().topic())) {
+            chosen.add(part);
+        }
+    }
+
+    void remove(PartitionFetch part) {
+        chosen.remove(part);
+        ends.remove(part);
     }
 
     /** Whether the partition has to wait; it is attached when that is over. */
@@ -61,13 +75,13 @@ final class PriorityGate {
     }
 
     private boolean first(PartitionFetch part) {
-        return chosen.computeIfAbsent(part.id().topic(), selector::includes);
+        return chosen.contains(part);
     }
 
     private void check() {
         boolean behind = false;
-        for (PartitionFetch part : parts.get()) {
-            behind |= first(part) && behind(part);
+        for (PartitionFetch part : chosen) {
+            behind |= behind(part);
         }
         if (behind != holding) {
             holding = behind;

@@ -40,7 +40,7 @@ final class EpochBump {
             return;
         }
         // A new leader does not know the accepted epoch. Without it, the first fetch would fail on the same jump.
-        source.metadata(List.of(topic), metadata -> raise(action, raised), failure -> mirror.executor()
+        source.sharedMetadata(List.of(topic), metadata -> raise(action, raised), failure -> mirror.executor()
                 .after(SOURCE_WAIT_MS, () -> {
                     if (part.action() == action) {
                         fence(raised);

@@ -19,7 +19,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
@@ -42,7 +41,7 @@ final class LagMonitor {
     private final Predicate<PartitionFetch> heldBack;
     private final Map<PartitionLifecycle, Sample> polled = new HashMap<>();
     private final Map<PartitionLifecycle, Stall> stalls = new HashMap<>();
-    private Map<PartitionLifecycle, Progress> progress = Map.of();
+    private final Map<PartitionLifecycle, Progress> progress = new HashMap<>();
     /** Active partitions without a leader, and since when. No node runs them, so every node reports them. */
     private final Map<MirrorPartition, Long> leaderless = new HashMap<>();
 
@@ -65,12 +64,12 @@ final class LagMonitor {
 
     void publish() {
         long nowMs = mirror.executor().elapsedMs();
-        Map<PartitionLifecycle, Progress> next = new HashMap<>();
         Map<String, LagMeters.Lag> topics = new HashMap<>();
         List<PartitionLifecycle> unmeasured = new ArrayList<>();
         stalls.clear();
         for (PartitionLifecycle part : parts.get()) {
             if (part.phase() == Phase.STOPPING || part.phase() == Phase.STOPPED) {
+                progress.remove(part);
                 continue;
             }
             part.checkRecopy();
@@ -82,12 +81,13 @@ final class LagMonitor {
             Progress now = progress.getOrDefault(part, Progress.since(nowMs))
                     .observe(end, comparable ? sample.sourceEnd() : -1, sample.atMs(), nowMs);
             now = part.phase() == Phase.PAUSED ? now.paused(nowMs) : now;
-            next.put(part, now);
+            boolean isNew = progress.put(part, now) == null;
             long lag = fetch.lag();
             if (lag != 0 && now.stalled(nowMs)) {
                 stalls.put(part, reason(part, fetch));
             }
-            if (!part.fetch().isCurrent()) {
+            // A new partition's first fetch usually makes a poll unnecessary.
+            if (!isNew && !part.fetch().isCurrent()) {
                 unmeasured.add(part);
             }
             topics.merge(
@@ -96,7 +96,6 @@ final class LagMonitor {
                             end < 0 ? 0 : Math.max(0, sample.sourceEnd() - end), lag < 0 ? 1 : 0, now.caughtUpAtMs()),
                     LagMeters.Lag::plus);
         }
-        progress = next;
         List<Stall> reasons = new ArrayList<>(stalls.values());
         leaderless.forEach((id, sinceMs) -> {
             topics.merge(id.topic(), new LagMeters.Lag(0, 1, sinceMs), LagMeters.Lag::plus);
@@ -133,13 +132,17 @@ final class LagMonitor {
                 .filter(end -> end.measuredAtMs() > part.fetch().fetchedEnd().measuredAtMs());
     }
 
-    void leaderless(Set<MirrorPartition> partitions) {
-        leaderless.keySet().retainAll(partitions);
-        partitions.forEach(id -> leaderless.putIfAbsent(id, mirror.executor().elapsedMs()));
+    void leaderless(MirrorPartition id, boolean hasNoLeader) {
+        if (hasNoLeader) {
+            leaderless.putIfAbsent(id, mirror.executor().elapsedMs());
+        } else {
+            leaderless.remove(id);
+        }
     }
 
     void remove(PartitionLifecycle part) {
         polled.remove(part);
+        progress.remove(part);
     }
 
     /** While the source is unreachable, the fetchers and discovery do the retrying. */

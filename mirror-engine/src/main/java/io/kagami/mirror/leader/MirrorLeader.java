@@ -18,6 +18,7 @@ import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalCluster.TopicDelta;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
@@ -33,12 +34,14 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -56,6 +59,14 @@ public final class MirrorLeader implements LeaderCalls {
     /** The partitions whose stored state is being read, with their elected epochs. */
     private final Map<MirrorPartition, Integer> loading = new HashMap<>();
 
+    private final Supplier<List<TopicDelta>> deltas;
+    /** By name: changed topics that are not applied yet, or have a partition that is not settled. */
+    private final Map<String, LocalTopic> pending = new LinkedHashMap<>();
+    /** The partitions that this node leads and whose desired state is MIRRORING. */
+    private final Set<MirrorPartition> activeLed = new HashSet<>();
+    /** The number of such partitions on all nodes. */
+    private int active;
+
     private String loadFailure;
     private long actions;
 
@@ -72,6 +83,7 @@ public final class MirrorLeader implements LeaderCalls {
             RetentionCheck retention,
             LeaderEvents events) {
         this.mirror = mirror;
+        this.deltas = mirror.cluster().topicDeltas(mirror.name());
         this.positions = new StopPositions(mirror, source);
         this.commits = new FencedCommits(mirror, partitions);
         BatchProbe probe = new BatchProbe(mirror, source);
@@ -83,6 +95,7 @@ public final class MirrorLeader implements LeaderCalls {
                 new StopRunner(mirror, positions, events),
                 new LagMonitor(mirror, source, partitions::all, fetchers::waitsForPriority),
                 events,
+                new StateChangeLog(mirror),
                 () -> ++actions,
                 this::onReleased);
     }
@@ -102,46 +115,75 @@ public final class MirrorLeader implements LeaderCalls {
         if (closed || !started) {
             return;
         }
-        Map<MirrorPartition, Integer> electedEpochs = new HashMap<>();
-        Set<MirrorPartition> leaderless = new HashSet<>();
-        int active = 0;
-        int activeHere = 0;
-        for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-            if (topic.permits().contains(Permit.RECOVER) && topic.desiredIndex() > recoverIndex) {
-                // The command's own request to check the cluster id again may not have reached this node.
-                recoverIndex = topic.desiredIndex();
-                mirror.executor().post(this::recheckSource);
-            }
-            for (MirrorPartition id : mirror.partitionsOf(topic)) {
-                int electedEpoch = mirror.leadership().electedEpoch(id);
-                active += topic.desired() == Desired.MIRRORING ? 1 : 0;
-                if (electedEpoch != Leadership.NONE) {
-                    activeHere += topic.desired() == Desired.MIRRORING ? 1 : 0;
-                    electedEpochs.put(id, electedEpoch);
-                    lead(id, electedEpoch, topic);
-                } else if (topic.desired() != Desired.STOPPED
-                        && mirror.leadership().leader(id) == Leadership.NONE) {
-                    leaderless.add(id);
-                }
-            }
-        }
-        shared.lag().leaderless(leaderless);
-        loading.keySet().retainAll(electedEpochs.keySet());
-        partitions.all().stream()
-                .filter(part -> !electedEpochs.containsKey(part.id()))
-                .toList()
-                .forEach(this::drop);
-        shared.fetchers().throttleShare(activeHere == 0 ? 1 : (double) activeHere / active);
+        deltas.get().forEach(this::onDelta);
+        pending.values().removeIf(this::apply);
+        shared.fetchers().throttleShare(activeLed.isEmpty() ? 1 : (double) activeLed.size() / active);
     }
 
-    private void lead(MirrorPartition id, int electedEpoch, LocalTopic topic) {
+    private void onDelta(TopicDelta delta) {
+        LocalTopic before = delta.before();
+        LocalTopic after = delta.after();
+        active += activePartitions(after) - activePartitions(before);
+        pending.compute(delta.name(), (name, earlier) -> after);
+        if (before != null) {
+            int kept = after != null && after.topicId().equals(before.topicId()) ? after.partitions() : 0;
+            for (int number = kept; number < before.partitions(); number++) {
+                MirrorPartition id = new MirrorPartition(mirror.name(), before.name(), before.topicId(), number);
+                resign(id);
+                shared.lag().leaderless(id, false);
+            }
+        }
+    }
+
+    private static int activePartitions(LocalTopic topic) {
+        return topic != null && topic.desired() == Desired.MIRRORING ? topic.partitions() : 0;
+    }
+
+    /** Returns false if a partition cannot be loaded yet. */
+    private boolean apply(LocalTopic topic) {
+        if (topic.permits().contains(Permit.RECOVER) && topic.desiredIndex() > recoverIndex) {
+            // The command's own request to check the cluster id again may not have reached this node.
+            recoverIndex = topic.desiredIndex();
+            mirror.executor().post(this::recheckSource);
+        }
+        boolean applied = true;
+        for (MirrorPartition id : mirror.partitionsOf(topic)) {
+            int electedEpoch = mirror.leadership().electedEpoch(id);
+            if (electedEpoch == Leadership.NONE) {
+                resign(id);
+            } else {
+                applied &= lead(id, electedEpoch, topic);
+            }
+            shared.lag()
+                    .leaderless(
+                            id,
+                            topic.desired() != Desired.STOPPED
+                                    && mirror.leadership().leader(id) == Leadership.NONE);
+        }
+        return applied;
+    }
+
+    private void resign(MirrorPartition id) {
+        activeLed.remove(id);
+        loading.remove(id);
+        partitions.find(id).ifPresent(this::drop);
+    }
+
+    private boolean lead(MirrorPartition id, int electedEpoch, LocalTopic topic) {
+        if (topic.desired() == Desired.MIRRORING) {
+            activeLed.add(id);
+        } else {
+            activeLed.remove(id);
+        }
         partitions.find(id).filter(part -> part.electedEpoch() != electedEpoch).ifPresent(this::drop);
         if (partitions.find(id).isPresent()) {
             partitions.find(id).get().reconcile(topic);
-        } else if (mirror.leadership().settled(id)
-                && !Integer.valueOf(electedEpoch).equals(loading.put(id, electedEpoch))) {
+        } else if (!mirror.leadership().settled(id)) {
+            return false;
+        } else if (!Integer.valueOf(electedEpoch).equals(loading.put(id, electedEpoch))) {
             load(id, electedEpoch);
         }
+        return true;
     }
 
     private void load(MirrorPartition id, int electedEpoch) {
@@ -299,7 +341,7 @@ public final class MirrorLeader implements LeaderCalls {
                         .toArray(CompletableFuture<?>[]::new)),
                 loaded -> shared.alignment().preview(topic, numbers, permits, sourceMemory, result::complete),
                 failed);
-        shared.source().metadata(List.of(topic.name()), metadata -> compare.run(), failed);
+        shared.source().sharedMetadata(List.of(topic.name()), metadata -> compare.run(), failed);
         return result;
     }
 
@@ -328,5 +370,6 @@ public final class MirrorLeader implements LeaderCalls {
         partitions.all().forEach(PartitionLifecycle::close);
         shared.fetchers().close();
         shared.stops().close();
+        shared.log().flush();
     }
 }

@@ -55,6 +55,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
             StopRunner stops,
             LagMonitor lag,
             LeaderEvents events,
+            StateChangeLog log,
             LongSupplier actions,
             Consumer<String> released) {}
 
@@ -95,7 +96,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         this.shared = shared;
         this.id = id;
         this.electedEpoch = electedEpoch;
-        this.states = new StateWriter(mirror, id, stored, this);
+        this.states = new StateWriter(mirror, id, stored, shared.log(), this);
         this.fetch = shared.fetchers().add(id, sourceTopicId, this);
         this.alignment = new PartitionAlignment(fetch, this);
         this.epoch = new EpochBump(mirror, shared.source(), this);

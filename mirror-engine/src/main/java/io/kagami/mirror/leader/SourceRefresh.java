@@ -5,23 +5,20 @@ import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.TopicDelta;
 import io.kagami.mirror.source.SourceCluster;
-import java.util.HashSet;
 import java.util.List;
-import java.util.Set;
+import java.util.function.Supplier;
 
 /** Refreshes the source's metadata on a node that is not the coordinator, and so runs no discovery. Used on the mirror's loop only. */
 public final class SourceRefresh {
     private static final long RETRY_INITIAL_MS = 100;
     private static final long RETRY_MAX_MS = 5000;
 
-    private record Shape(String topic, int partitions) {}
-
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Runnable refreshed;
-    /** The topics of the last request. */
-    private Set<Shape> requested = Set.of();
+    private final Supplier<List<TopicDelta>> deltas;
 
     private MirrorExecutor.Cancel timer = () -> {};
     private boolean enabled;
@@ -32,56 +29,71 @@ public final class SourceRefresh {
         this.mirror = mirror;
         this.source = source;
         this.refreshed = refreshed;
+        this.deltas = mirror.cluster().topicDeltas(mirror.name());
     }
 
-    /** Also refreshes at once if the mirror has new topics or partitions. */
+    /** Also requests the topics that have started or grown since the last call. */
     public void enable(boolean wanted) {
         boolean starts = wanted && !enabled;
         enabled = wanted;
-        if (starts || (wanted && !requested.containsAll(shapes()))) {
+        List<String> added = deltas.get().stream()
+                .filter(SourceRefresh::addsPartitions)
+                .map(TopicDelta::name)
+                .toList();
+        if (starts && !running) {
             run();
+        } else if (wanted && !added.isEmpty()) {
+            source.sharedMetadata(added, metadata -> {}, failure -> {
+                if (!running && failures == 0) {
+                    retry();
+                }
+            });
         }
     }
 
-    private Set<Shape> shapes() {
-        Set<Shape> shapes = new HashSet<>();
-        for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-            if (topic.desired() != Desired.STOPPED) {
-                shapes.add(new Shape(topic.name(), topic.partitions()));
-            }
-        }
-        return shapes;
+    private static boolean addsPartitions(TopicDelta delta) {
+        LocalTopic before = delta.before();
+        LocalTopic after = delta.after();
+        return isActive(after)
+                && (!isActive(before)
+                        || before.partitions() < after.partitions()
+                        || !before.topicId().equals(after.topicId()));
     }
 
-    /** Refreshes now, unless that is disabled or under way. */
+    private static boolean isActive(LocalTopic topic) {
+        return topic != null && topic.desired() != Desired.STOPPED;
+    }
+
+    /** Refreshes all topics now, unless that is disabled or under way. */
     public void run() {
         if (!enabled || running) {
             return;
         }
         running = true;
         timer.cancel();
-        requested = shapes();
-        List<String> topics = requested.stream().map(Shape::topic).sorted().toList();
-        source.metadata(
-                topics,
+        source.sharedMetadata(
+                mirror.cluster().topicsOf(mirror.name()).stream()
+                        .filter(SourceRefresh::isActive)
+                        .map(LocalTopic::name)
+                        .toList(),
                 metadata -> {
                     failures = 0;
                     mirror.meters().refreshed(mirror.executor().elapsedMs());
                     refreshed.run();
-                    schedule(requested.containsAll(shapes()) ? mirror.options().refreshIntervalMs() : 0);
+                    schedule(mirror.options().refreshIntervalMs());
                 },
-                failure -> {
-                    mirror.meters().fetchError("METADATA");
-                    schedule(RetryPolicy.backoffMs(
-                            ++failures,
-                            RETRY_INITIAL_MS,
-                            RETRY_MAX_MS,
-                            mirror.executor().jitter()));
-                });
+                failure -> retry());
+    }
+
+    private void retry() {
+        mirror.meters().fetchError("METADATA");
+        schedule(RetryPolicy.backoffMs(
+                ++failures, RETRY_INITIAL_MS, RETRY_MAX_MS, mirror.executor().jitter()));
     }
 
     private void schedule(long delayMs) {
         running = false;
+        timer.cancel();
         timer = mirror.executor().after(delayMs, this::run);
     }
 }

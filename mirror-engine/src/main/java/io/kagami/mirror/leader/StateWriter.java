@@ -13,13 +13,10 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.slf4j.event.Level;
-import org.slf4j.spi.LoggingEventBuilder;
 
 /**
  * Owns the state of one partition. It decides events in order, stores the new state, and only then lets the effects run. At most one write is in flight.
@@ -46,6 +43,7 @@ final class StateWriter {
 
     private final LeaderContext mirror;
     private final MirrorPartition id;
+    private final StateChangeLog log;
     private final Listener listener;
     private final Deque<Function<PartitionState, Decision>> waiting = new ArrayDeque<>();
     private PartitionState state;
@@ -54,9 +52,11 @@ final class StateWriter {
     private boolean closed;
 
     /** @param stored null for a new partition */
-    StateWriter(LeaderContext mirror, MirrorPartition id, PartitionState stored, Listener listener) {
+    StateWriter(
+            LeaderContext mirror, MirrorPartition id, PartitionState stored, StateChangeLog log, Listener listener) {
         this.mirror = mirror;
         this.id = id;
+        this.log = log;
         this.listener = listener;
         update(stored, null);
     }
@@ -133,16 +133,7 @@ final class StateWriter {
         Phase from = before == null ? null : before.phase();
         update(stored, null);
         if (from != stored.phase()) {
-            LoggingEventBuilder line = LOG.atLevel(stored.phase() == Phase.FAILED ? Level.WARN : Level.INFO)
-                    .addKeyValue("mirror", mirror.name())
-                    .addKeyValue("topic", id.topic())
-                    .addKeyValue("partition", id.partition())
-                    .addKeyValue("phase", stored.phase())
-                    .addKeyValue("from", Objects.toString(from, "NONE"));
-            if (stored.error() != null) {
-                line = line.addKeyValue("code", stored.error().code()).addKeyValue("error", stored.errorMessage());
-            }
-            line.log("Mirror partition changed its state");
+            log.changed(id, from, stored);
         }
         listener.entered(before, effects);
     }
@@ -162,11 +153,7 @@ final class StateWriter {
             replace(mirror.journal().state(id).orElse(null));
             return;
         }
-        LOG.atWarn()
-                .addKeyValue("mirror", mirror.name())
-                .addKeyValue("partition", id)
-                .addKeyValue("reason", Texts.reason(failure))
-                .log("Failed to store a partition state; retrying");
+        log.notStored(id, state == null ? null : state.phase(), next.phase(), Texts.reason(failure));
         update(state, new Unstored(next, Texts.reason(failure)));
         mirror.executor().after(JOURNAL_RETRY_MS, () -> {
             proposing = false;

@@ -9,10 +9,13 @@ import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -25,17 +28,17 @@ import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Looks up log start offsets (ListOffsets) and epoch end offsets (OffsetForLeaderEpoch) on the source. Lookups from one task are batched by leader. Used
+ * Looks up log start offsets (ListOffsets) and epoch end offsets (OffsetForLeaderEpoch) on the source. Lookups are batched by leader. Used
  * on the mirror's loop only.
  */
 public final class OffsetLookup {
     private static final int PARTITIONS_PER_REQUEST = 500;
     private static final long EARLIEST = -2;
+    private static final long INTERVAL_MS = 50;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final List<Request> requested = new ArrayList<>();
-    private boolean flushing;
+    private final PacedQueue<Request> requested;
 
     /**
      * @param lastEpoch the epoch whose end offset is wanted, or -1 for the log start offset only
@@ -70,24 +73,24 @@ public final class OffsetLookup {
     OffsetLookup(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
+        this.requested = new PacedQueue<>(mirror.executor(), () -> INTERVAL_MS, this::flush);
     }
 
     public void request(Request request) {
         requested.add(request);
-        if (!flushing) {
-            flushing = true;
-            mirror.executor().post(this::flush);
-        }
     }
 
-    private void flush() {
-        flushing = false;
+    private void flush(List<Request> batch) {
         Map<Integer, List<Request>> byNode = new HashMap<>();
-        for (Request q : requested) {
-            byNode.computeIfAbsent(source.leader(q.topic(), q.partition()).node(), n -> new ArrayList<>())
-                    .add(q);
+        Set<TopicPartition> named = new HashSet<>();
+        for (Request q : batch) {
+            if (named.add(new TopicPartition(q.topic(), q.partition()))) {
+                byNode.computeIfAbsent(source.leader(q.topic(), q.partition()).node(), n -> new ArrayList<>())
+                        .add(q);
+            } else {
+                requested.add(q); // Kafka rejects a partition that one request names twice.
+            }
         }
-        requested.clear();
         for (Map.Entry<Integer, List<Request>> e : byNode.entrySet()) {
             List<Request> all = e.getValue();
             for (int from = 0; from < all.size(); from += PARTITIONS_PER_REQUEST) {

@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -40,6 +41,7 @@ import org.slf4j.LoggerFactory;
 public final class SourceCluster {
     private static final Logger LOG = LoggerFactory.getLogger(SourceCluster.class);
     private static final long REGRESSION_MS = 30_000;
+    private static final long SHARED_METADATA_INTERVAL_MS = 100;
     /** The last Fetch version in which a leader cannot redirect a consumer to a follower (KIP-392). */
     private static final int LEADER_ONLY_FETCH = 10;
 
@@ -53,6 +55,7 @@ public final class SourceCluster {
     private final ProbeQueue probes;
     private final OffsetLookup offsets;
     private final SourceMirrors mirrors;
+    private final PacedQueue<Lookup> lookups;
 
     private boolean reliableEpochs = true;
     private boolean redirects;
@@ -70,6 +73,8 @@ public final class SourceCluster {
         static final Leader NONE = new Leader(-1, -1);
     }
 
+    private record Lookup(Collection<String> names, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {}
+
     private record Topic(Uuid id, Map<Integer, Leader> leaders) {}
 
     /** A leader epoch below the known one, and since when metadata has reported only lower ones. */
@@ -85,6 +90,7 @@ public final class SourceCluster {
         this.probes = new ProbeQueue(mirror, this);
         this.offsets = new OffsetLookup(mirror, this);
         this.mirrors = new SourceMirrors(mirror, this);
+        this.lookups = new PacedQueue<>(mirror.executor(), () -> SHARED_METADATA_INTERVAL_MS, this::lookUp);
         this.onWrongCluster = onWrongCluster;
     }
 
@@ -117,6 +123,20 @@ public final class SourceCluster {
             }
             failed.accept(ofSource(failure));
         });
+    }
+
+    /** As {@link #metadata} for named topics, in a request that other callers share. The response can therefore have more topics. */
+    public void sharedMetadata(Collection<String> names, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
+        lookups.add(new Lookup(names, ok, failed));
+    }
+
+    private void lookUp(List<Lookup> batch) {
+        Set<String> names = new TreeSet<>();
+        batch.forEach(lookup -> names.addAll(lookup.names()));
+        metadata(
+                names,
+                metadata -> batch.forEach(lookup -> lookup.ok().accept(metadata)),
+                failure -> batch.forEach(lookup -> lookup.failed().accept(failure)));
     }
 
     /** An operator who gets the failure from a command would otherwise take it for the destination's. */

@@ -31,7 +31,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Reads the source's own mirrors: the origins of its topics, and where its mirrors from this cluster stopped. A source without DescribeClusterMirrors
- * has none. Lookups from one task are batched. Used on the mirror's loop only.
+ * has none. Lookups are batched. Used on the mirror's loop only.
  */
 public final class SourceMirrors {
     private static final int TOPICS_PER_REQUEST = 500;
@@ -39,11 +39,12 @@ public final class SourceMirrors {
     private static final int ATTEMPTS = 3;
 
     private static final long RETRY_MS = 100;
+    /** Each response lists all of the source's mirror topics, so the interval between requests grows with them. */
+    private static final int TOPICS_PER_INTERVAL_MS = 50;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final List<Pending> requested = new ArrayList<>();
-    private boolean flushing;
+    private final PacedQueue<Pending> requested;
     /** By topic, from the last response. */
     private Map<String, View> views = Map.of();
 
@@ -83,15 +84,12 @@ public final class SourceMirrors {
     SourceMirrors(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
+        this.requested = new PacedQueue<>(mirror.executor(), () -> views.size() / TOPICS_PER_INTERVAL_MS, this::flush);
     }
 
     /** {@code then} runs once, in a later task, when {@link #loop} already reflects the response. */
     public void positions(List<Uuid> topicIds, Consumer<Response> then) {
         requested.add(new Pending(Set.copyOf(topicIds), then));
-        if (!flushing) {
-            flushing = true;
-            mirror.executor().post(this::flush);
-        }
     }
 
     /** As {@link #positions}, without positions. */
@@ -171,10 +169,7 @@ public final class SourceMirrors {
         return from == null ? List.of() : LoopRules.path(mirror.cluster().clusterId(), from, views.get(topic));
     }
 
-    private void flush() {
-        flushing = false;
-        List<Pending> all = List.copyOf(requested);
-        requested.clear();
+    private void flush(List<Pending> all) {
         List<Pending> some = new ArrayList<>();
         Set<Uuid> ids = new HashSet<>();
         for (Pending one : all) {

@@ -208,7 +208,7 @@ class OutageTest {
         });
     }
 
-    private static List<ILoggingEvent> logLinesDuring(Runnable action) {
+    static List<ILoggingEvent> logLinesDuring(Runnable action) {
         ListAppender<ILoggingEvent> lines = new ListAppender<>();
         Logger logger = (Logger) LoggerFactory.getLogger("io.kagami.mirror");
         Level before = logger.getLevel();
