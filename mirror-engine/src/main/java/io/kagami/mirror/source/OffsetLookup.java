@@ -36,7 +36,6 @@ public final class OffsetLookup {
     private static final long EARLIEST = -2;
     private static final long INTERVAL_MS = 50;
 
-    private final MirrorContext mirror;
     private final SourceCluster source;
     private final PacedQueue<Request> requested;
 
@@ -71,7 +70,6 @@ public final class OffsetLookup {
     }
 
     OffsetLookup(MirrorContext mirror, SourceCluster source) {
-        this.mirror = mirror;
         this.source = source;
         this.requested = new PacedQueue<>(mirror.executor(), () -> INTERVAL_MS, this::flush);
     }
