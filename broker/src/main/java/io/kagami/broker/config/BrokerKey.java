@@ -153,7 +153,7 @@ public enum BrokerKey {
             "1",
             ints(1),
             Update.DYNAMIC,
-            "Number of replication connections to each leader broker."),
+            "Number of replication connections to each leader broker. The internal mirror topics use one more."),
     LISTENERS(
             "listeners",
             "PLAINTEXT://127.0.0.1:9092",
