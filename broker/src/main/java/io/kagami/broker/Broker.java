@@ -131,6 +131,7 @@ public final class Broker implements AutoCloseable {
     private final Scrape exposition = new Scrape(registry);
     private final AtomicReference<Handler> apis = new AtomicReference<>();
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
+    private FileDisk fileDisk;
     private SocketServer server;
     private volatile RaftCluster cluster;
     private ClusterMember member;
@@ -243,10 +244,11 @@ public final class Broker implements AutoCloseable {
                         config.metadataDir(),
                         live::minFreeBytes,
                         diskWatch::awakeMs));
+        fileDisk = new FileDisk(FileDisk.filesMax(), disks::space);
         LogDirectories logs = begun(
                 "logs",
                 LogDirectories.open(
-                        dataDisk.apply(new FileDisk(FileDisk.filesMax(), disks::space)),
+                        dataDisk.apply(fileDisk),
                         diskWatch.watch(),
                         config.logDirs(),
                         name -> options.logOptions(cluster.image(), name),
@@ -355,6 +357,7 @@ public final class Broker implements AutoCloseable {
                         (request, session) -> apis.get().handle(request, session),
                         security::of,
                         meters));
+        server.reserveFiles(() -> fileDisk.reservedFiles());
         live.follow(now -> server.threads(now.networkThreads()));
         for (Listener each : config.listeners()) {
             bound.addListener(

@@ -298,7 +298,7 @@ public final class FileLogDirectory implements LogDirectory {
     SegmentedLog empty(NewLog wanted) throws IOException {
         offsets.forget(List.of(wanted.name())); // of one whose directory was removed by hand
         Path directory = directoryOf(wanted.name());
-        LogLoader.State state = loader(directory, wanted.options()).load(LogLoader.Before.NOTHING);
+        LogLoader.State state = loader(directory, wanted.options()).create();
         offsets.loaded(wanted.name(), state.unbrokenFrom());
         return log(wanted.name(), directory, wanted.topicId(), wanted.options(), state, 0, -1);
     }
@@ -387,12 +387,13 @@ public final class FileLogDirectory implements LogDirectory {
         for (PartitionLog log : logs.values()) {
             if (log instanceof SegmentedLog segmented && !segmented.offline()) {
                 try {
-                    segmented.forceSealed();
+                    segmented.forceForCheckpoint();
                 } catch (StorageFault offline) {
                     LOG.atDebug().addKeyValue("log", log.name()).log("Log went offline; its offsets stay as they were");
                 }
             }
         }
+        disk.cache(root).evictIdle();
         try {
             offsets.write(logs.values());
         } catch (IOException e) {

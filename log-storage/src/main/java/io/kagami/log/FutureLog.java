@@ -117,7 +117,7 @@ final class FutureLog {
             while (copy.segment.size() < limit) {
                 pace.spent(append(copy, limit));
             }
-            copy.segment.aborted().replaceWith(copy.source.aborted().entries());
+            copy.segment.replaceAborted(copy.source.aborted().entries());
             if (sealed) {
                 copy.segment.seal();
                 copy.segment.force();
@@ -240,7 +240,7 @@ final class FutureLog {
 
     private static void close(Copy copy) {
         try {
-            copy.segment.release();
+            copy.segment.close();
         } catch (IOException e) {
             LOG.atWarn()
                     .addKeyValue("segment", copy.segment.path())

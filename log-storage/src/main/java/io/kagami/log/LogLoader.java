@@ -68,9 +68,7 @@ final class LogLoader implements SegmentLoad.Sink {
      * @param unbrokenFrom a segment that begins above this begins where the one before ends; -1 when not known
      * @param aborted transactions in all transaction indexes; 0 when not known
      */
-    record Before(boolean clean, long recoveryPoint, long startOffset, long unbrokenFrom, long aborted) {
-        static final Before NOTHING = new Before(true, 0, 0, -1, 0);
-    }
+    record Before(boolean clean, long recoveryPoint, long startOffset, long unbrokenFrom, long aborted) {}
 
     /**
      * A log ready for use; the caller owns the segments.
@@ -96,6 +94,21 @@ final class LogLoader implements SegmentLoad.Sink {
         this.directory = directory;
         this.settings = settings;
         this.nowMs = nowMs;
+    }
+
+    /** The state of a directory that was just created, without reading it. */
+    State create() throws IOException {
+        SegmentList segments = SegmentList.of(List.of(Segment.createFirst(disk, directory, settings, nowMs)));
+        return new State(
+                segments,
+                0,
+                0,
+                0,
+                epochs,
+                seen,
+                new ProducerSnapshots(disk, directory),
+                RemovalCheckpoint.ABSENT,
+                Optional.empty());
     }
 
     State load(Before before) throws IOException {
@@ -154,7 +167,7 @@ final class LogLoader implements SegmentLoad.Sink {
         } catch (IOException | RuntimeException e) {
             snapshots.discard();
             for (Segment segment : segments) {
-                segment.release();
+                segment.close();
             }
             throw e;
         }
@@ -225,7 +238,7 @@ final class LogLoader implements SegmentLoad.Sink {
                 epochs = EpochHistory.EMPTY;
                 unbrokenFrom = bases.isEmpty() ? 0 : bases.get(0);
                 for (Segment segment : segments) {
-                    segment.release();
+                    segment.close();
                 }
             }
         }
@@ -233,7 +246,7 @@ final class LogLoader implements SegmentLoad.Sink {
 
     /** Whether each epoch begins with a batch of that epoch and behind one that is not. */
     private static boolean agree(EpochHistory known, SegmentList segments, long start) throws IOException {
-        ByteBuffer window = ByteBuffer.allocateDirect(BatchScan.WINDOW_BYTES);
+        ByteBuffer window = BatchScan.threadWindow();
         boolean right = true;
         for (EpochHistory.Entry entry : known.entries()) {
             long offset = Math.max(start, entry.startOffset());
@@ -406,7 +419,7 @@ final class LogLoader implements SegmentLoad.Sink {
         segments.add(Segment.create(disk, directory, start, settings, nowMs));
         while (segments.size() > 1) {
             segments.get(0).deleteFiles();
-            segments.remove(0).release();
+            segments.remove(0).close();
         }
         if (removed) { // a new log has nothing that could come back
             disk.forceDirectory(directory);

@@ -100,6 +100,7 @@ final class LogMaker {
         boolean done = false;
         try {
             DirectoryNames.writeTopicId(disk, path, wanted.topicId());
+            log.onDirectoryFlushed();
             done = true;
             return log;
         } finally {

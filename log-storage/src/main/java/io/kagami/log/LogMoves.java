@@ -9,6 +9,7 @@ import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.disk.SpaceFloor.Writer;
 import io.kagami.log.segment.FileNames;
+import io.kagami.log.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -344,7 +345,14 @@ public final class LogMoves {
             log.digests().copyTo(move.copy.directory());
             snapshots = ProducerSnapshots.open(disk, move.copy.directory());
             synchronized (from.monitor(name)) {
-                rename(move, log, from);
+                List<Segment> segments = log.view().segments().all();
+                segments.forEach(Segment::detach);
+                try {
+                    rename(move, log, from);
+                } catch (IOException | RuntimeException e) {
+                    segments.forEach(Segment::reattach);
+                    throw e;
+                }
             }
         } catch (IOException | InternalError | Pace.Stopped e) {
             throw new StorageFault(

@@ -28,7 +28,8 @@ public interface LogView {
     /**
      * Whole batches from the one that contains {@code offset} (or the first after a hole) on, all from one segment.
      * Batches that start at or above {@code upperOffset} are left out. At most {@code bytesMax} bytes, but
-     * with {@code atLeastOne} one whole batch however large. Empty when there is nothing below the limits.
+     * with {@code atLeastOne} one whole batch however large. Empty when there is nothing below the limits; without
+     * {@code atLeastOne}, also while other slices hold all file descriptors.
      *
      * @throws IllegalArgumentException when offset is below start or above end
      * @throws StorageFault when the disk fails

@@ -30,7 +30,7 @@ final class ProducerRebuild {
 
     /** @return false when a segment could not be read to its end, for a batch in it cannot be right */
     static boolean from(long offset, SegmentList segments, ProducerTable table) throws IOException {
-        ByteBuffer window = ByteBuffer.allocateDirect(BatchScan.WINDOW_BYTES);
+        ByteBuffer window = BatchScan.threadWindow();
         for (int i = segments.floor(offset); i < segments.count(); i++) {
             Segment segment = segments.get(i);
             BatchScan scan = segment.find(offset, segment.size(), window);

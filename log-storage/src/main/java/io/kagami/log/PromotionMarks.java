@@ -67,7 +67,7 @@ final class PromotionMarks {
             return false;
         }
         Segment segment = segments.get(segments.floor(last));
-        BatchScan scan = segment.find(last, segment.size(), ByteBuffer.allocateDirect(BatchScan.WINDOW_BYTES));
+        BatchScan scan = segment.find(last, segment.size(), BatchScan.threadWindow());
         if (scan == null
                 || !BatchHeader.control(scan.header(), scan.at())
                 || BatchHeader.producerId(scan.header(), scan.at()) >= 0

@@ -1,7 +1,6 @@
 package io.kagami.log;
 
 import io.kagami.log.disk.FileReason;
-import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentList;
 import java.io.IOException;
 import java.util.function.Supplier;
@@ -116,7 +115,7 @@ final class RecoveryPoint {
         SegmentList list = seen.segments();
         long reached = activeToo ? seen.endOffset() : list.last().baseOffset();
         for (int i = list.floor(from); i < list.count() - (activeToo ? 0 : 1) && reached > from; i++) {
-            forceOne(list.get(i));
+            list.get(i).force();
         }
         directory.forceIfChanged();
         synchronized (lock) {
@@ -130,15 +129,5 @@ final class RecoveryPoint {
     /** Makes names of files durable. */
     interface DirectoryForce {
         void forceIfChanged() throws IOException;
-    }
-
-    private static void forceOne(Segment segment) throws IOException {
-        if (segment.retain()) { // else it left the log meanwhile
-            try {
-                segment.force();
-            } finally {
-                segment.release();
-            }
-        }
     }
 }

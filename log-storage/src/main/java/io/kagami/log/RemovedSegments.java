@@ -28,11 +28,8 @@ final class RemovedSegments {
     /** Longer than anybody works with one view, but for replays of whole logs, which ask for new ones. */
     private static final long READABLE_MS = 30_000;
 
-    /** Each holds a file descriptor and mapped indexes. */
+    /** Each holds a file descriptor and mapped indexes, unless it is evicted. */
     private static final int OPEN_MAX = 1_000;
-
-    /** The same where descriptors are scarce. */
-    private static final int OPEN_CROWDED_MAX = 50;
 
     /** A sweep begins no further directory after this time, so that a large deletion delays no checkpoint, start or shutdown. */
     private static final long SWEEP_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(750);
@@ -52,7 +49,7 @@ final class RemovedSegments {
     }
 
     /**
-     * Takes over a segment whose files were renamed, with the lease of its log.
+     * Takes over a detached segment whose files were renamed.
      *
      * @param delayMs how long the files stay
      */
@@ -63,13 +60,12 @@ final class RemovedSegments {
         keepOpen(segment, nowMs);
     }
 
-    /** Takes over the lease of a segment whose files somebody else removes. */
+    /** Takes over a detached segment whose files somebody else removes. */
     void keepOpen(Segment segment, long nowMs) {
-        int openMax = disk.crowding() < Disk.CROWDED ? OPEN_MAX : OPEN_CROWDED_MAX;
         List<Segment> oldest = new ArrayList<>();
         synchronized (this) {
             open.add(new Open(segment, Pause.of(nowMs, READABLE_MS)));
-            while (open.size() > openMax) {
+            while (open.size() > OPEN_MAX) {
                 oldest.add(open.remove().segment());
             }
         }
@@ -172,7 +168,7 @@ final class RemovedSegments {
 
     private static void release(Segment segment) {
         try {
-            segment.release();
+            segment.close();
         } catch (IOException e) {
             LOG.atWarn().addKeyValue("segment", segment.path()).setCause(e).log("Deleted segment could not be closed");
         }

@@ -69,7 +69,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         return settings;
     }
 
-    /** Whether age ends the active segment; while files are scarce, it may go on growing. */
+    /** Whether age ends the active segment; while segments are scarce, it may go on growing. */
     boolean isDue(long timestampMs, long nowMs, LogOptions options) {
         return active.size() > 0
                 && active.ageMs(timestampMs, nowMs) > options.rollMs(active.baseOffset())
@@ -77,7 +77,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
                         || growsOn(nowMs));
     }
 
-    /** Whether the active segment must end before this batch, as {@link Segment#isFullFor}; while files are scarce, it becomes larger. */
+    /** Whether the active segment must end before this batch, as {@link Segment#isFullFor}; while segments are scarce, it becomes larger. */
     boolean isFullFor(long pendingBytes, int pendingEntries, int bytes, long last, long nowMs, LogOptions options) {
         return active.isFullFor(pendingBytes, pendingEntries, bytes, last, options.segmentBytes())
                 && (active.isFullFor(
@@ -97,8 +97,8 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
                     .addKeyValue("log", directory)
                     .addKeyValue("segments", segments.count())
                     .log(
-                            "A segment goes on growing beyond segment.ms or segment.bytes, because too many files are open;"
-                                    + " larger values need fewer, or raise the limit of open files");
+                            "A segment goes on growing beyond segment.ms or segment.bytes, because there are too many segments;"
+                                    + " larger values need fewer, or raise the heap size");
         }
         return false;
     }
@@ -167,13 +167,13 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         List<Segment> gone = segments.without(index).all();
         segments = segments.first(index);
         for (Segment segment : gone) {
-            segment.release();
+            segment.close();
         }
     }
 
     /** Shortens a segment and opens it again as the one to append to; readers of the old one keep its mapped indexes. */
     private long cut(Segment old, long newEnd, int index, long nowMs) throws IOException {
-        BatchScan found = old.find(newEnd, old.size(), ByteBuffer.allocateDirect(BatchScan.WINDOW_BYTES));
+        BatchScan found = old.find(newEnd, old.size(), BatchScan.threadWindow());
         int bytes = found == null ? old.size() : (int) found.position();
         Map<Long, Aborted> byMarker = new HashMap<>();
         old.aborted().entries().forEach(entry -> byMarker.put(entry.lastOffset(), entry));
@@ -181,7 +181,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         SegmentLoad load = new SegmentLoad(disk, directory, settings, batch -> byMarker.get(batch.lastOffset()), nowMs);
         SegmentLoad.Loaded loaded = load.load(old.baseOffset(), 0, new SegmentLoad.Mode(false, false, true));
         use(segments.first(index).plus(loaded.segment()));
-        old.release();
+        old.close();
         directoryChanged = true;
         return loaded.endOffset();
     }
@@ -215,6 +215,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
      */
     void delete(List<Segment> dropped, long nowMs, long delayMs) throws IOException {
         for (Segment segment : dropped) {
+            segment.detach();
             Segment.rename(disk, directory, segment.baseOffset(), "", FileNames.DELETED, false);
             directoryChanged = true;
             removed.add(segment, disk, directory, nowMs, delayMs);
@@ -235,9 +236,11 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         }
         Segment.rename(disk, directory, cleaned.baseOffset(), FileNames.CLEANED, FileNames.SWAP, true);
         for (Segment segment : old) {
+            segment.detach();
             Segment.rename(disk, directory, segment.baseOffset(), "", FileNames.DELETED, false);
         }
         Segment.rename(disk, directory, cleaned.baseOffset(), FileNames.SWAP, "", true);
+        cleaned.movedTo(directory);
         directoryChanged = true;
         List<Segment> all = new ArrayList<>(segments.first(from).all());
         all.add(cleaned);
@@ -245,6 +248,10 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         use(SegmentList.of(all));
         old.forEach(segment -> removed.add(segment, disk, directory, nowMs, delayMs));
         return true;
+    }
+
+    void onDirectoryFlushed() {
+        directoryChanged = false;
     }
 
     /** Makes created and removed names durable. Any thread. */
@@ -261,7 +268,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         boolean clean = true;
         for (Segment segment : segments.all()) {
             try {
-                segment.release();
+                segment.close();
             } catch (IOException e) {
                 LOG.atError().addKeyValue("segment", segment.path()).setCause(e).log("Segment could not be closed");
                 clean = false;

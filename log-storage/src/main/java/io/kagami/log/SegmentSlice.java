@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /** A range of one segment file and one lease on the segment. */
 final class SegmentSlice implements LogSlice {
     private final Segment segment;
+    private final FileChannel channel;
     private final long position;
     private final int sizeInBytes;
     private final long firstBatchOffset;
@@ -17,6 +18,7 @@ final class SegmentSlice implements LogSlice {
     /** Takes over a lease that the caller holds. */
     SegmentSlice(Segment segment, long position, int sizeInBytes, long firstBatchOffset) {
         this.segment = segment;
+        this.channel = segment.channel();
         this.position = position;
         this.sizeInBytes = sizeInBytes;
         this.firstBatchOffset = firstBatchOffset;
@@ -24,7 +26,7 @@ final class SegmentSlice implements LogSlice {
 
     @Override
     public FileChannel channel() {
-        return segment.channel();
+        return channel;
     }
 
     @Override
@@ -44,7 +46,7 @@ final class SegmentSlice implements LogSlice {
 
     @Override
     public LogSlice retain() {
-        if (closed.get() || !segment.retain()) {
+        if (closed.get() || !segment.retainIfOpen()) {
             throw new IllegalStateException("slice of " + segment.path() + " is closed already");
         }
         return new SegmentSlice(segment, position, sizeInBytes, firstBatchOffset);

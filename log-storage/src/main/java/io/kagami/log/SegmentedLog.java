@@ -149,6 +149,11 @@ final class SegmentedLog implements PartitionLog {
         return fence.retired();
     }
 
+    /** The names of the files are known to be durable; called before the log is used. */
+    void onDirectoryFlushed() {
+        chain.onDirectoryFlushed();
+    }
+
     /** Who forces without holding up the writer; set before the log is used. */
     SegmentedLog flushedBy(FlushLoop loop) {
         flusher = loop;
@@ -332,7 +337,7 @@ final class SegmentedLog implements PartitionLog {
             epochs = epochs.assign(BatchHeader.leaderEpoch(batches, at), BatchHeader.baseOffset(batches, at));
             Aborted aborted = producers.onBatch(batches, at, ControlRecord.of(batches, at));
             if (aborted != null) {
-                active.aborted().append(aborted);
+                active.appendAborted(aborted);
             }
             endOffset = BatchHeader.lastOffset(batches, at) + 1;
             position += size;
@@ -608,6 +613,11 @@ final class SegmentedLog implements PartitionLog {
     /** Forces the segments that are no longer appended to, as a rule long after the kernel has written them. Any thread. */
     void forceSealed() {
         force(false);
+    }
+
+    /** As {@link #forceSealed}, but includes an active segment that {@link Segment#needsFlush needs it}. */
+    void forceForCheckpoint() {
+        force(view.segments().last().needsFlush());
     }
 
     @Override

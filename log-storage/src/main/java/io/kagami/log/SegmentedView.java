@@ -186,7 +186,7 @@ final class SegmentedView implements LogView {
         }
         for (int i = segments.floor(offset); i < segments.count(); i++) {
             Segment segment = segments.get(i);
-            if (segment.baseOffset() >= upperOffset) {
+            if (segment.baseOffset() >= upperOffset || (!atLeastOne && !segment.hasDescriptor())) {
                 return Optional.empty();
             }
             lease(segment);
@@ -330,8 +330,12 @@ final class SegmentedView implements LogView {
     }
 
     private void lease(Segment segment) {
-        if (!segment.retain()) {
-            throw new StaleViewException(name, segment.baseOffset());
+        try {
+            if (!segment.retain()) {
+                throw new StaleViewException(name, segment.baseOffset());
+            }
+        } catch (IOException e) {
+            throw failed(e);
         }
     }
 

@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
+import io.kagami.log.disk.FileCache;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.Mapping;
 import java.io.IOException;
@@ -12,7 +13,15 @@ import java.util.List;
 
 /** The real disk, for those that watch it or break it: they override what they are about. */
 class ForwardingDisk implements Disk {
-    private final FileDisk real = new FileDisk();
+    private final FileDisk real;
+
+    ForwardingDisk() {
+        this(new FileDisk());
+    }
+
+    ForwardingDisk(FileDisk real) {
+        this.real = real;
+    }
 
     @Override
     public DiskFile open(Path file) throws IOException {
@@ -62,6 +71,11 @@ class ForwardingDisk implements Disk {
     @Override
     public void forceDirectory(Path directory) throws IOException {
         real.forceDirectory(directory);
+    }
+
+    @Override
+    public FileCache cache(Path directory) {
+        return real.cache(directory);
     }
 
     @Override

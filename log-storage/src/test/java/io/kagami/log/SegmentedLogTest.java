@@ -6,6 +6,7 @@ import static io.kagami.log.TestBatches.message;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.FileDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -115,9 +116,10 @@ class SegmentedLogTest {
     }
 
     @Test
-    void ageEndsFewSegmentsMoreOnceTooManyFilesAreOpen() throws IOException {
+    void ageEndsFewSegmentsMoreOnceThereAreTooMany() throws IOException {
         options = new LogOptions(1 << 20, 1, 0, 1 << 16);
-        directory = FileLogDirectory.open(new FileDisk(30), root, name -> options, InstantSource.system());
+        directory = FileLogDirectory.open(
+                new FileDisk(30, 30, any -> DiskSpace.UNLIMITED), root, name -> options, InstantSource.system());
         PartitionLog log = directory.create(NAME, ID, options);
         for (int i = 0; i < 200; i++) {
             log.appendMirrored(batch().offset(i).timestamps(10L * i, 10L * i).build());

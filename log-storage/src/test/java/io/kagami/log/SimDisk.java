@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
+import io.kagami.log.disk.FileCache;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.Mapping;
 import java.io.IOException;
@@ -32,7 +33,9 @@ final class SimDisk implements Disk {
         }
     }
 
-    private final FileDisk real = new FileDisk();
+    /** With so few descriptors, segments are evicted and reopened all the time. */
+    private final FileDisk real = new FileDisk(4);
+
     private final Path root;
     private final Random random;
     private final Map<Path, Inode> names = new TreeMap<>();
@@ -253,6 +256,11 @@ final class SimDisk implements Disk {
             }
         }
         pendingNames.removeIf(change -> change.directory().equals(directory));
+    }
+
+    @Override
+    public FileCache cache(Path directory) {
+        return real.cache(directory);
     }
 
     @Override

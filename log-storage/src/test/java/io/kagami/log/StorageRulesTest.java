@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.log.FaultyDisk.Op;
+import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentSettings;
@@ -88,12 +89,15 @@ class StorageRulesTest {
     @Test
     void aLogWithSmallSegmentsLeavesFilesForOthers() {
         int files = 40;
-        PartitionLog log = open(new FileDisk(files));
+        PartitionLog log = open(new FileDisk(files, files, any -> DiskSpace.UNLIMITED));
         append(log, 2_000);
         assertThat(root.resolve(NAME.toString()).toFile().list((at, name) -> name.endsWith(".log")))
                 .hasSizeBetween(files / 2, files * 3 / 4);
         release();
-        assertThat(open(new FileDisk(files)).view().endOffset()).isEqualTo(4_000);
+        assertThat(open(new FileDisk(files, files, any -> DiskSpace.UNLIMITED))
+                        .view()
+                        .endOffset())
+                .isEqualTo(4_000);
     }
 
     @Test
@@ -336,7 +340,7 @@ class StorageRulesTest {
             assertThat(segment.isFullFor(Integer.MAX_VALUE, 0, batch, 1, Integer.MAX_VALUE))
                     .isTrue();
         }
-        segment.release();
+        segment.close();
     }
 
     @Test

@@ -35,10 +35,13 @@ final class DescriptorRoom {
         this.nanoTime = nanoTime;
     }
 
-    static DescriptorRoom ofThisProcess() {
+    /** @param reserved descriptors that count as open */
+    static DescriptorRoom ofThisProcess(LongSupplier reserved) {
         return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
                 ? new DescriptorRoom(
-                        unix.getMaxFileDescriptorCount(), unix::getOpenFileDescriptorCount, Platform::nanoTime)
+                        unix.getMaxFileDescriptorCount(),
+                        () -> unix.getOpenFileDescriptorCount() + reserved.getAsLong(),
+                        Platform::nanoTime)
                 : new DescriptorRoom(Long.MAX_VALUE, () -> 0, Platform::nanoTime);
     }
 

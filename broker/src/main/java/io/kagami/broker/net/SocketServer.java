@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.ApiMessage;
 
@@ -35,7 +36,8 @@ public final class SocketServer implements AutoCloseable {
     private final SocketOptions options;
     private final ConnectionLimits limits;
     private final ConnectionRate rate;
-    private final DescriptorRoom descriptors = DescriptorRoom.ofThisProcess();
+    private volatile LongSupplier reservedFiles = () -> 0;
+    private final DescriptorRoom descriptors = DescriptorRoom.ofThisProcess(() -> reservedFiles.getAsLong());
     private final BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers;
     private final Function<String, ConnectionSecurity> security;
     private final RequestObserver observer;
@@ -108,6 +110,11 @@ public final class SocketServer implements AutoCloseable {
      */
     public void expectBrokers(Predicate<String> onListener) {
         brokersExpected = onListener;
+    }
+
+    /** Keeps this many file descriptors from connections, for segments that are closed now. */
+    public void reserveFiles(LongSupplier count) {
+        reservedFiles = count;
     }
 
     /** How many I/O threads a server that began with this many can be told to have. */

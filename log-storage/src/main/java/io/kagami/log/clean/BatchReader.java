@@ -79,7 +79,7 @@ final class BatchReader {
         int before = buffer.position();
         buffer.limit((int) Math.min(buffer.capacity(), before + limit - filePosition));
         while (buffer.position() < bytes) {
-            int read = segment.channel().read(buffer, filePosition);
+            int read = segment.read(buffer, filePosition);
             if (read <= 0) {
                 throw new IOException(segment.path() + " ends at " + filePosition + " instead of " + limit);
             }

@@ -17,6 +17,7 @@ import io.kagami.log.index.TimeIndex;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
 import io.kagami.log.segment.Segment;
+import io.kagami.log.segment.SegmentGone;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -50,27 +51,20 @@ public final class Compactor {
     }
 
     /**
-     * Carries out one compaction. Segments are read under leases, so the log may lose them meanwhile.
+     * Carries out one compaction. The log may lose segments meanwhile.
      *
      * @throws IOException when the disk fails; what was swapped in until then stays
      */
     public Cleaned run(Round round) throws IOException, CleaningFailed, Pace.Stopped {
-        int held = 0;
-        List<Segment> sources = round.sealed();
         try {
-            while (held < sources.size() && sources.get(held).retain()) {
-                held++;
-            }
-            return held < sources.size() ? Cleaned.logChanged() : new Work(round).run();
+            return new Work(round).run();
+        } catch (SegmentGone e) {
+            return Cleaned.logChanged();
         } catch (IOException | CleaningFailed e) {
             if (!round.swap().valid()) {
                 return Cleaned.logChanged(); // of course it found less than it was told
             }
             throw e;
-        } finally {
-            for (Segment source : sources.subList(0, held)) {
-                source.release();
-            }
         }
     }
 
@@ -153,7 +147,7 @@ public final class Compactor {
         private void look(Look each) throws IOException {
             for (int i = 0; i < round.facts().size() && round.facts().get(i).baseOffset() < to; i++) {
                 BatchScan scan = new BatchScan(
-                        round.sealed().get(i).channel(), 0, round.facts().get(i).sizeInBytes());
+                        round.sealed().get(i)::read, 0, round.facts().get(i).sizeInBytes());
                 while (scan.next() && scan.baseOffset() < to) {
                     int controlType = scan.control().type(); // may move the window
                     each.onBatch(scan.header(), scan.at(), controlType);
@@ -244,7 +238,7 @@ public final class Compactor {
                 return swapped;
             } finally {
                 if (!swapped) {
-                    cleaned.release();
+                    cleaned.close();
                     Segment.deleteFiles(round.disk(), round.directory(), base, FileNames.CLEANED);
                 }
             }
@@ -275,7 +269,7 @@ public final class Compactor {
                 }
                 Aborted aborted = byMarker.get(BatchHeader.lastOffset(buf, reader.at()));
                 if (aborted != null && controlType == ControlRecord.ABORT && BatchHeader.recordCount(result, 0) > 0) {
-                    cleaned.aborted().append(aborted);
+                    cleaned.appendAborted(aborted);
                 }
             }
         }

@@ -3,7 +3,7 @@ package io.kagami.log.core;
 import io.kagami.log.disk.Disk;
 
 /**
- * Each segment holds an open file, and a process without any left serves nobody: while they are scarce, settings end no segment that its
+ * Each segment takes heap, and a process without any left serves nobody: while segments are scarce, settings end no segment that its
  * log can do without. Pure; {@code crowding} is that of {@link Disk#crowding()}.
  */
 public final class ScarceFiles {

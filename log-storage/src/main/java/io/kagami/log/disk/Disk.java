@@ -20,6 +20,14 @@ public interface Disk {
     /** Bytes of a file that exists. */
     long size(Path file) throws IOException;
 
+    /** Fails if the file is missing or shorter, which {@link #open} and {@link #map} would hide. */
+    default void requireSize(Path file, long bytesMin) throws IOException {
+        long bytes = size(file);
+        if (bytes < bytesMin) {
+            throw new IOException(file + " has only " + bytes + " of the " + bytesMin + " bytes that were written");
+        }
+    }
+
     /** When a file that exists was last written to, in ms since the epoch. */
     long modifiedMs(Path file) throws IOException;
 
@@ -38,10 +46,10 @@ public interface Disk {
     /** Makes creations, renames and removals in this directory durable. */
     void forceDirectory(Path directory) throws IOException;
 
-    /** The {@link #crowding()} from which on files are scarce. */
+    /** The {@link #crowding()} from which on segments are scarce. */
     double CROWDED = 0.5;
 
-    /** Files open here as a part of those that there can be; from {@link #CROWDED} on, only those should be added that cannot be done without. */
+    /** Segments as a fraction of those that the heap can hold; from {@link #CROWDED} on, only necessary ones should be added. */
     default double crowding() {
         return 0;
     }
@@ -56,5 +64,10 @@ public interface Disk {
     /** The free space of a log directory. */
     default DiskSpace space(Path directory) {
         return DiskSpace.UNLIMITED;
+    }
+
+    /** The open segments of a log directory. By default, none is ever evicted. */
+    default FileCache cache(Path directory) {
+        return new FileBudget(Long.MAX_VALUE).cache(directory);
     }
 }

@@ -25,8 +25,11 @@ public final class FileDisk implements Disk {
 
     private static final Path MAPPINGS_MAX = Path.of("/proc/sys/vm/max_map_count");
 
-    private final AtomicInteger open = new AtomicInteger();
-    private final long openMax;
+    /** A closed segment takes about a quarter of this. */
+    private static final int HEAP_BYTES_PER_SEGMENT = 4096;
+
+    private final FileBudget budget;
+    private final long segmentsMax;
     private final Function<Path, DiskSpace> spaces;
 
     public FileDisk() {
@@ -40,7 +43,13 @@ public final class FileDisk implements Disk {
 
     /** @param spaces by log directory */
     public FileDisk(long openMax, Function<Path, DiskSpace> spaces) {
-        this.openMax = openMax;
+        this(openMax, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_SEGMENT, spaces);
+    }
+
+    /** @param segmentsMax see {@link #crowding} */
+    public FileDisk(long openMax, long segmentsMax, Function<Path, DiskSpace> spaces) {
+        this.budget = new FileBudget(openMax);
+        this.segmentsMax = segmentsMax;
         this.spaces = spaces;
     }
 
@@ -71,15 +80,25 @@ public final class FileDisk implements Disk {
 
     @Override
     public double crowding() {
-        return (double) open.get() / openMax;
+        return (double) budget.segments.get() / segmentsMax;
+    }
+
+    @Override
+    public FileCache cache(Path directory) {
+        return budget.cache(directory);
+    }
+
+    /** How many more descriptors the closed segments can take at any moment. */
+    public long reservedFiles() {
+        return budget.reservedFiles();
     }
 
     @Override
     public DiskFile open(Path file) throws IOException {
         FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE);
-        open.incrementAndGet();
-        return new OpenFile(file, channel, open);
+        budget.openFiles.incrementAndGet();
+        return new OpenFile(file, channel, budget.openFiles);
     }
 
     @Override

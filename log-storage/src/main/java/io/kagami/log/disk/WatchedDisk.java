@@ -98,6 +98,11 @@ public final class WatchedDisk implements Disk {
     }
 
     @Override
+    public FileCache cache(Path directory) {
+        return disk.cache(directory);
+    }
+
+    @Override
     public byte[] readAll(Path file, int bytesMax) throws IOException {
         return watch.call("read", file, () -> disk.readAll(file, bytesMax));
     }

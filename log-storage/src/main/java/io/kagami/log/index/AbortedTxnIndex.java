@@ -29,6 +29,8 @@ public final class AbortedTxnIndex implements Closeable {
     private volatile Path path;
     private volatile DiskFile file;
     private volatile boolean unforced;
+    private volatile boolean closedUnforced;
+    private volatile boolean closedFile;
     private Aborted[] entries = NONE;
     private volatile List<Aborted> published = List.of();
 
@@ -110,9 +112,13 @@ public final class AbortedTxnIndex implements Closeable {
         }
         file.truncate(0);
         unforced = true;
-        if (!wanted.isEmpty()) {
-            ByteBuffer bytes = ByteBuffer.allocate(Math.toIntExact(bytesWanted));
-            wanted.forEach(entry -> put(bytes, entry));
+        writeAll(wanted);
+    }
+
+    private void writeAll(List<Aborted> all) throws IOException {
+        if (!all.isEmpty()) {
+            ByteBuffer bytes = ByteBuffer.allocate(Math.multiplyExact(all.size(), ENTRY_BYTES));
+            all.forEach(entry -> put(bytes, entry));
             file.write(bytes.flip(), 0);
         }
     }
@@ -122,6 +128,10 @@ public final class AbortedTxnIndex implements Closeable {
         if (unforced) {
             unforced = false;
             try {
+                if (closedUnforced) {
+                    writeAll(published); // A write-back error may have gone unreported while the file was closed.
+                    closedUnforced = false;
+                }
                 file.force();
             } catch (IOException e) {
                 unforced = true;
@@ -150,11 +160,29 @@ public final class AbortedTxnIndex implements Closeable {
         bytes.putLong(entry.lastOffset()).putLong(entry.lastStableOffset());
     }
 
+    /** Stops counting the entries against {@link AbortedMemory}. */
+    public void discard() {
+        count(0);
+    }
+
+    /** Undoes {@link #close}. */
+    public void reopenFile() throws IOException {
+        if (closedFile) {
+            disk.requireSize(path, 0);
+            file = disk.open(path);
+            closedFile = false;
+        }
+    }
+
+    /** The entries stay in memory. */
     @Override
     public void close() throws IOException {
-        count(0);
-        if (file != null) {
-            file.close();
+        DiskFile open = file;
+        if (open != null) {
+            file = null;
+            closedFile = true;
+            closedUnforced = unforced;
+            open.close();
         }
     }
 }

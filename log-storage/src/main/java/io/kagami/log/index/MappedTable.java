@@ -10,12 +10,12 @@ import java.nio.file.Path;
 
 /**
  * Fixed-width big-endian entries in a mapped file. One writer appends; any thread reads entries below {@link #count()}, which is
- * published last. The file is mapped when the first entry comes (an empty index costs nothing), at its full capacity but sparse; the bytes of an
+ * published last. The file is created and mapped when the first entry comes (an empty index costs nothing), at its full capacity but sparse; the bytes of an
  * entry are written with an ordinary write before they are touched through the mapping, so that a full disk is an exception here
  * and not a signal there. {@link #trim()} cuts the unused rest; until then zeros follow the last entry, and a hole follows those: it is never
  * read through the mapping, which on some file systems takes a page for it.
  *
- * <p>Reading after {@link #close()} would touch unmapped memory: whoever reads holds a lease on the segment.
+ * <p>Entries cannot be accessed between {@link #close()} and {@link #remap()}: whoever reads holds a lease on the segment.
  */
 public final class MappedTable implements Closeable {
     private static final int FILL_BYTES = 4096;
@@ -26,9 +26,11 @@ public final class MappedTable implements Closeable {
     private final int entriesMax;
     private volatile Mapping store;
     private volatile int count;
+    private volatile boolean growing;
     private long filledBytes;
 
-    private MappedTable(Disk disk, Path path, int entryBytes, int entriesMax) {
+    private MappedTable(Disk disk, Path path, int entryBytes, int entriesMax, boolean growing) {
+        this.growing = growing;
         this.disk = disk;
         this.path = path;
         this.entryBytes = entryBytes;
@@ -36,13 +38,16 @@ public final class MappedTable implements Closeable {
     }
 
     /**
-     * Opens or creates. All whole entries of an existing file count, but for the zeros behind the last one of a file that was not trimmed;
+     * All whole entries of an existing file count, but for the zeros behind the last one of a file that was not trimmed;
      * the caller judges them.
      *
      * @param growing whether entries will be appended
      */
     static MappedTable open(Disk disk, Path path, int entryBytes, int entriesMax, boolean growing) throws IOException {
         disk.prepareToMap();
+        if (!disk.exists(path)) {
+            return new MappedTable(disk, path, entryBytes, growing ? entriesMax : 0, growing);
+        }
         int existing;
         long size;
         try (DiskFile file = disk.open(path)) {
@@ -57,12 +62,12 @@ public final class MappedTable implements Closeable {
             }
         }
         MappedTable table =
-                new MappedTable(disk, path, entryBytes, growing ? Math.max(entriesMax, existing) : existing);
+                new MappedTable(disk, path, entryBytes, growing ? Math.max(entriesMax, existing) : existing, growing);
         table.filledBytes = size;
-        if (existing > 0) {
-            table.map(growing);
-        }
         table.count = existing;
+        if (existing > 0) {
+            table.map();
+        }
         return table;
     }
 
@@ -102,8 +107,15 @@ public final class MappedTable implements Closeable {
     }
 
     /** The mapping stays without the file, so that a segment keeps one descriptor, not three. */
-    private void map(boolean growing) throws IOException {
-        store = disk.map(path, capacity(), growing);
+    private void map() throws IOException {
+        store = disk.map(path, growing ? capacity() : (long) count * entryBytes, growing);
+    }
+
+    void remap() throws IOException {
+        if (count > 0) {
+            disk.requireSize(path, (long) count * entryBytes);
+            map();
+        }
     }
 
     /** Bytes of the whole mapping. */
@@ -127,7 +139,7 @@ public final class MappedTable implements Closeable {
     /** Makes room for entry {@code count()}; its fields are then put and {@link #publish()} called. */
     void prepare() throws IOException {
         int entry = count;
-        if (entry >= entriesMax) {
+        if (entry >= entriesMax || !growing) {
             throw new IOException("index " + path + " is full with " + entry + " entries");
         }
         long needed = (long) (entry + 1) * entryBytes;
@@ -135,7 +147,7 @@ public final class MappedTable implements Closeable {
             fill(needed);
         }
         if (store == null) {
-            map(true);
+            map();
         }
     }
 
@@ -172,7 +184,7 @@ public final class MappedTable implements Closeable {
         return store.readLong((long) entry * entryBytes + fieldAt);
     }
 
-    /** Cuts the file to its entries. Appending may go on afterwards. */
+    /** Truncates the file to its entries, or creates an empty one. No entry may follow. */
     void trim() throws IOException {
         long bytes = (long) count * entryBytes;
         try (DiskFile file = disk.open(path)) {
@@ -180,14 +192,13 @@ public final class MappedTable implements Closeable {
                 file.truncate(bytes);
             }
         }
-        filledBytes = bytes;
+        growing = false;
     }
 
     @Override
     public void close() throws IOException {
         Mapping mapped = store;
         store = null;
-        count = 0;
         if (mapped != null) {
             mapped.close();
         }

@@ -64,6 +64,11 @@ public final class OffsetIndex implements Closeable {
         return Search.firstAbove(table.count(), this::position, position) - 1;
     }
 
+    /** Undoes {@link #close}. */
+    public void remap() throws IOException {
+        table.remap();
+    }
+
     public void trim() throws IOException {
         table.trim();
     }

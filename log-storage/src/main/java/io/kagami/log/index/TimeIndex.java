@@ -68,6 +68,11 @@ public final class TimeIndex implements Closeable {
         return Search.firstAbove(table.count(), this::timestamp, timestampMs) - 1;
     }
 
+    /** Undoes {@link #close}. */
+    public void remap() throws IOException {
+        table.remap();
+    }
+
     public void trim() throws IOException {
         table.trim();
     }

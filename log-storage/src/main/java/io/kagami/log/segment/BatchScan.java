@@ -22,6 +22,12 @@ public final class BatchScan {
     private static final int LARGE_BATCH_BYTES = 8 * 1024;
     private static final int CRC_CHUNK_BYTES = 64 * 1024;
 
+    // Direct buffers are freed only by a garbage collection, so one per log would add up.
+    private static final ThreadLocal<ByteBuffer> WINDOW =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(WINDOW_BYTES));
+    private static final ThreadLocal<ByteBuffer> CRC_CHUNK =
+            ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(CRC_CHUNK_BYTES));
+
     private final Source source;
     private final long limit;
     private final ByteBuffer window;
@@ -31,7 +37,6 @@ public final class BatchScan {
     private int size;
     private int at;
     private String fault;
-    private ByteBuffer crcChunk;
 
     /**
      * @param from position of a batch
@@ -51,6 +56,11 @@ public final class BatchScan {
 
     public BatchScan(Source source, long from, long limit) {
         this(source, from, limit, ByteBuffer.allocateDirect(WINDOW_BYTES));
+    }
+
+    /** The window of this thread, for one scan at a time. */
+    public static ByteBuffer threadWindow() {
+        return WINDOW.get();
     }
 
     /** Positional reads of a file. */
@@ -146,9 +156,7 @@ public final class BatchScan {
         boolean v2 = BatchHeader.magic(window, at) >= 2;
         Checksum crc = v2 ? new CRC32C() : new CRC32();
         int expected = window.getInt(at + (v2 ? 17 : 12));
-        if (crcChunk == null) {
-            crcChunk = ByteBuffer.allocateDirect(CRC_CHUNK_BYTES);
-        }
+        ByteBuffer crcChunk = CRC_CHUNK.get();
         long from = position + (v2 ? 21 : 16);
         long end = position + size;
         while (from < end) {

@@ -1,6 +1,7 @@
 package io.kagami.log.segment;
 
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileReason;
@@ -12,13 +13,13 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * One segment file and its indexes, append-only. One writer; readers first take a lease ({@link #retain()}), which keeps the file
- * open and the indexes mapped, also after the segment left the log. All errors are {@link IOException}s that name the file.
+ * open and the indexes mapped, also after the segment left the log. Methods that write take their own lease.
+ * All errors are {@link IOException}s that name the file.
  */
 public final class Segment {
     private static final Logger LOG = LoggerFactory.getLogger(Segment.class);
@@ -27,13 +28,12 @@ public final class Segment {
     private final Disk disk;
     private volatile Path directory;
     private final long baseOffset;
-    private final DiskFile log;
+    private final SegmentFiles files;
     private final OffsetIndex offsets;
     private final TimeIndex times;
     private final AbortedTxnIndex aborted;
     private final SegmentSettings settings;
     private final long createdMs;
-    private final AtomicInteger leases = new AtomicInteger(1);
     private volatile int size;
     private volatile TimeMark latest = TimeMark.NONE;
     private long latestMs = -1;
@@ -57,14 +57,14 @@ public final class Segment {
         this.baseOffset = baseOffset;
         this.settings = settings;
         this.createdMs = createdMs;
-        this.log = log;
+        this.files = new SegmentFiles(disk, disk.cache(directory.getParent()), log, offsets, times, aborted);
         this.offsets = offsets;
         this.times = times;
         this.aborted = aborted;
     }
 
     /**
-     * Opens the files, which come into being when absent. A segment that has bytes is not usable before {@link SegmentLoad} has
+     * Opens the files and takes a lease for the caller. A segment that has bytes is not usable before {@link SegmentLoad} has
      * been over it.
      */
     static Segment open(
@@ -96,9 +96,11 @@ public final class Segment {
                     disk, FileNames.of(directory, baseOffset, FileNames.TIME_INDEX + suffix), baseOffset, max, growing);
             AbortedTxnIndex aborted =
                     AbortedTxnIndex.open(disk, FileNames.of(directory, baseOffset, FileNames.TXN_INDEX + suffix));
-            return new Segment(disk, directory, baseOffset, settings, madeMs, log, offsets, times, aborted);
+            Segment segment = new Segment(disk, directory, baseOffset, settings, madeMs, log, offsets, times, aborted);
+            segment.files.register();
+            return segment;
         } catch (IOException | RuntimeException e) {
-            closeQuietly(e, times, offsets, log);
+            SegmentFiles.closeAll(e, times, offsets, log);
             throw e;
         }
     }
@@ -114,7 +116,17 @@ public final class Segment {
             Disk disk, Path directory, long baseOffset, String suffix, SegmentSettings settings, long nowMs)
             throws IOException {
         deleteFiles(disk, directory, baseOffset, suffix);
-        return open(disk, directory, baseOffset, suffix, settings, true, nowMs);
+        Segment segment = open(disk, directory, baseOffset, suffix, settings, true, nowMs);
+        segment.release();
+        return segment;
+    }
+
+    /** The first segment of a directory that was just created. */
+    public static Segment createFirst(Disk disk, Path directory, SegmentSettings settings, long nowMs)
+            throws IOException {
+        Segment segment = open(disk, directory, 0, settings, true, nowMs);
+        segment.release();
+        return segment;
     }
 
     /** Removes the files of a segment; the log first, so that what a crash leaves behind is an orphaned index at most. */
@@ -131,8 +143,8 @@ public final class Segment {
     }
 
     /**
-     * Gives the files of a segment other names; those that are not there are passed over, so it can be repeated. Leases go on, and so
-     * does an object that has been sealed.
+     * Gives the files of a segment other names; those that are not there are passed over, so it can be repeated. Leases stay valid.
+     * The segment must be {@link #detach detached} before, or told {@link #movedTo} before its next use.
      *
      * @param logLast whether the log file is renamed after its indexes: its name then says that all are there
      */
@@ -172,17 +184,24 @@ public final class Segment {
         return size;
     }
 
+    /** Valid while the caller holds a lease. */
     public FileChannel channel() {
-        return log.channel();
+        return log().channel();
+    }
+
+    /** A positional read under a lease of its own. */
+    public int read(ByteBuffer target, long position) throws IOException {
+        return files.read(target, position);
     }
 
     public Path path() {
         return FileNames.of(directory, baseOffset, FileNames.LOG);
     }
 
-    /** The directory that holds the files has another name now. Writer only. */
+    /** The files are in this directory now, without a suffix. Writer only. */
     public void movedTo(Path home) {
         directory = home;
+        files.movedTo(path());
         offsets.movedTo(FileNames.of(home, baseOffset, FileNames.INDEX));
         times.movedTo(FileNames.of(home, baseOffset, FileNames.TIME_INDEX));
         aborted.movedTo(FileNames.of(home, baseOffset, FileNames.TXN_INDEX));
@@ -225,7 +244,7 @@ public final class Segment {
     }
 
     DiskFile log() {
-        return log;
+        return files.log();
     }
 
     /**
@@ -262,7 +281,7 @@ public final class Segment {
     /** Writes whole batches behind the others. They count once {@link #learn} and {@link #publish} have been called for them. */
     public void write(ByteBuffer batches) throws IOException {
         try {
-            log.write(batches, size);
+            files.write(batches, size);
         } catch (IOException e) {
             throw new IOException(
                     "cannot write " + batches.remaining() + " bytes at " + size + " of " + path() + ": "
@@ -285,8 +304,13 @@ public final class Segment {
     void note(long batchBase, long batchLast, long maxTimestamp, int position, int bytes) throws IOException {
         noteTime(batchBase, batchLast, maxTimestamp, position);
         if (bytesSinceEntry > settings.indexIntervalBytes()) {
-            offsets.append(batchLast, position);
-            times.appendIfLater(latestMs, latestLast);
+            files.requireLease();
+            try {
+                offsets.append(batchLast, position);
+                times.appendIfLater(latestMs, latestLast);
+            } finally {
+                release();
+            }
             bytesSinceEntry = 0;
         }
         bytesSinceEntry = (int) Math.min(Integer.MAX_VALUE, (long) bytesSinceEntry + bytes);
@@ -308,7 +332,36 @@ public final class Segment {
         latestBase = latestMark.baseOffset();
         latestLast = latestMark.lastOffset();
         bytesSinceEntry = tailBytes;
+        loaded(bytes, bytes);
+    }
+
+    /** Publishes the batches found in the file, of which {@code flushedBytes} are known to be on disk. */
+    void loaded(int bytes, int flushedBytes) {
+        files.loaded(bytes, flushedBytes);
         publish(bytes);
+    }
+
+    int flushedBytes() {
+        return files.flushedBytes();
+    }
+
+    public void appendAborted(Aborted entry) throws IOException {
+        files.requireLease();
+        try {
+            aborted.append(entry);
+        } finally {
+            release();
+        }
+    }
+
+    /** See {@link AbortedTxnIndex#replaceWith}. */
+    public void replaceAborted(List<Aborted> entries) throws IOException {
+        files.requireLease();
+        try {
+            aborted.replaceWith(entries);
+        } finally {
+            release();
+        }
     }
 
     private void noteTime(long batchBase, long batchLast, long maxTimestamp, int position) {
@@ -336,20 +389,26 @@ public final class Segment {
 
     /** Ends the segment, or closes it with the log: the time index gets its last entry, unused index space is given back. */
     public void seal() throws IOException {
-        if (latestMs >= 0 && times.free() > 0) {
-            times.appendIfLater(latestMs, latestLast);
+        files.requireLease();
+        try {
+            if (latestMs >= 0 && times.free() > 0) {
+                times.appendIfLater(latestMs, latestLast);
+            }
+            offsets.trim();
+            times.trim();
+        } finally {
+            release();
         }
-        offsets.trim();
-        times.trim();
     }
 
+    /** Does nothing if the segment is gone. Any thread. */
     public void force() throws IOException {
-        try {
-            log.force();
-        } catch (IOException e) {
-            throw new IOException("cannot force " + path() + ": " + FileReason.of(e), e);
-        }
-        aborted.force();
+        files.force();
+    }
+
+    /** Whether it has so many unflushed bytes that it should be flushed, now that it is idle or was evicted. Any thread. */
+    public boolean needsFlush() {
+        return files.needsFlush();
     }
 
     /**
@@ -357,25 +416,41 @@ public final class Segment {
      * of this object find less from now on.
      */
     public void cutTo(int bytes) throws IOException {
-        size = bytes;
-        log.truncate(bytes);
-        log.force();
+        files.requireLease();
+        try {
+            if (files.wasEvictedUnflushed()) {
+                files.force();
+            }
+            files.detached(true);
+            size = bytes;
+            log().truncate(bytes);
+            log().force();
+        } finally {
+            release();
+        }
         deleteIndexes(disk, directory, baseOffset);
     }
 
     /** Takes the files off the directory; leases keep them readable. */
     public void deleteFiles() throws IOException {
+        files.detached(true);
         deleteFiles(disk, directory, baseOffset);
     }
 
     /**
-     * Finds the first batch whose last offset is not below the offset.
+     * Finds the first batch whose last offset is not below the offset. The writer needs no lease for this.
      *
      * @param limit end of the bytes that the reader may see
      * @return a scan that stands on the batch, or null when there is none
      */
     public BatchScan find(long offset, int limit, ByteBuffer window) throws IOException {
-        BatchScan scan = scanFrom(offsets.entryAtOrBelow(offset), 0, limit, window);
+        BatchScan scan;
+        files.requireLease();
+        try {
+            scan = scanFrom(offsets.entryAtOrBelow(offset), 0, limit, window);
+        } finally {
+            release();
+        }
         while (scan.next()) {
             if (scan.lastOffset() >= offset) {
                 return scan;
@@ -408,7 +483,7 @@ public final class Segment {
     private BatchScan scanFrom(int entry, int fallback, int limit, ByteBuffer window) throws IOException {
         int from = entry < 0 ? fallback : offsets.position(entry);
         if (from > fallback && from < limit) {
-            BatchScan scan = new BatchScan(log::read, from, limit, window);
+            BatchScan scan = new BatchScan(files::read, from, limit, window);
             if (scan.next() && scan.lastOffset() == offsets.offset(entry)) {
                 scan.again();
                 return scan;
@@ -421,7 +496,7 @@ public final class Segment {
                                 + " rebuilt, remove its file while the broker is stopped");
             }
         }
-        return new BatchScan(log::read, fallback, limit, window);
+        return new BatchScan(files::read, fallback, limit, window);
     }
 
     /** Finds the first batch at or above {@code fromOffset} whose largest timestamp is not below {@code timestampMs}; null if none. */
@@ -477,49 +552,48 @@ public final class Segment {
         }
     }
 
-    /** Takes a lease; false when the segment is gone. */
-    public boolean retain() {
-        int now = leases.get();
-        while (now > 0) {
-            if (leases.compareAndSet(now, now + 1)) {
-                return true;
-            }
-            now = leases.get();
-        }
-        return false;
+    /** Takes a lease, and reopens the files if they were evicted; false when the segment is gone. */
+    public boolean retain() throws IOException {
+        return files.retain();
     }
 
-    /** Gives a lease back; the last one closes the files. */
+    /** Always succeeds for a caller that holds a lease already. */
+    public boolean retainIfOpen() {
+        return files.retainIfOpen();
+    }
+
     public void release() throws IOException {
-        int left = leases.decrementAndGet();
-        if (left < 0) {
-            throw new IllegalStateException("released too often: " + path());
-        }
-        if (left == 0) {
-            IOException failed = closeQuietly(null, offsets, times, aborted, log);
-            if (failed != null) {
-                throw failed;
-            }
-        }
+        files.release();
     }
 
-    private static IOException closeQuietly(Exception cause, AutoCloseable... parts) {
-        IOException first = null;
-        for (AutoCloseable part : parts) {
-            try {
-                if (part != null) {
-                    part.close();
-                }
-            } catch (Exception e) {
-                if (cause != null) {
-                    cause.addSuppressed(e);
-                } else if (first == null) {
-                    first = e instanceof IOException io ? io : new IOException(e);
-                } else {
-                    first.addSuppressed(e);
-                }
+    /** False if the files are closed, and leases on other segments have used up the descriptors. */
+    public boolean hasDescriptor() {
+        return files.hasDescriptor();
+    }
+
+    /** Must precede a rename of the files. They are opened a last time, and serve older views until their descriptors are needed. */
+    public void detach() {
+        try {
+            if (hasDescriptor() && retain()) {
+                release();
             }
+        } catch (IOException e) {
+            // A segment whose files are missing must still be deletable (KAFKA-6324).
+            LOG.atWarn()
+                    .addKeyValue("segment", path())
+                    .setCause(e)
+                    .log("A segment that is leaving its log cannot be opened");
         }
-        return first;
+        files.detached(true);
+    }
+
+    /** Undoes {@link #detach}, once the files have their names again. */
+    public void reattach() {
+        files.detached(false);
+    }
+
+    /** The owner gives up the segment. The files are closed with the last lease. */
+    public void close() throws IOException {
+        files.discard();
     }
 }

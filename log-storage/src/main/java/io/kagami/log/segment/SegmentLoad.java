@@ -77,17 +77,23 @@ public final class SegmentLoad {
             return new Loaded(segment, scanned.endOffset(), scanned.faultyBytes(), scanned.fault());
         } catch (IOException | RuntimeException e) {
             if (segment != null) {
-                segment.release();
+                segment.close();
             }
             throw e;
+        } finally {
+            if (segment != null) {
+                segment.release();
+            }
         }
     }
 
     private Loaded scan(Segment segment, long nextOffset, Mode mode, IndexCheck check, List<Aborted> aborted)
             throws IOException {
         long fileBytes = segment.log().size();
-        BatchScan scan = new BatchScan(segment.log()::read, 0, Math.min(fileBytes, Integer.MAX_VALUE));
+        BatchScan scan =
+                new BatchScan(segment.log()::read, 0, Math.min(fileBytes, Integer.MAX_VALUE), BatchScan.threadWindow());
         long end = nextOffset;
+        int flushed = 0;
         String fault = null;
         while (scan.next()) {
             fault = fault(segment, scan, end, mode);
@@ -100,6 +106,9 @@ public final class SegmentLoad {
             }
             check.onBatch(scan);
             end = scan.lastOffset() + 1;
+            if (!mode.checkCrc() || end <= mode.forcedTo()) {
+                flushed += scan.sizeInBytes();
+            }
         }
         fault = fault == null ? scan.fault() : fault;
         int valid = Math.toIntExact(scan.position());
@@ -116,7 +125,7 @@ public final class SegmentLoad {
             segment.log().truncate(valid);
             segment.log().force(); // or another power cut could bring the bytes back, behind batches appended meanwhile
         }
-        segment.publish(valid);
+        segment.loaded(valid, flushed);
         return new Loaded(segment, end, fileBytes - valid, fault);
     }
 
@@ -140,10 +149,11 @@ public final class SegmentLoad {
                 .addKeyValue("bytes", valid)
                 .log("Indexes do not fit the segment or are missing; they are rebuilt from its batches");
         old.release();
+        old.close();
         Segment.deleteIndexes(disk, directory, old.baseOffset());
         Segment segment = Segment.open(disk, directory, old.baseOffset(), settings, true, nowMs);
         try {
-            BatchScan scan = new BatchScan(segment.log()::read, 0, valid);
+            BatchScan scan = new BatchScan(segment.log()::read, 0, valid, BatchScan.threadWindow());
             while (scan.next()) {
                 segment.note(
                         scan.baseOffset(),
@@ -152,13 +162,14 @@ public final class SegmentLoad {
                         (int) scan.position(),
                         scan.sizeInBytes());
             }
-            segment.publish(valid);
+            segment.loaded(valid, old.flushedBytes());
             if (!mode.growing()) {
                 segment.seal();
             }
             return segment;
         } catch (IOException | RuntimeException e) {
             segment.release();
+            segment.close();
             throw e;
         }
     }

@@ -17,7 +17,7 @@ public final class TrustedLoad {
     private final Path directory;
     private final SegmentSettings settings;
     private final long nowMs;
-    private final ByteBuffer window = ByteBuffer.allocateDirect(BatchScan.WINDOW_BYTES);
+    private final ByteBuffer window = BatchScan.threadWindow();
 
     /**
      * @param endOffset last offset of the last batch plus 1, or where the segment was told to begin
@@ -44,8 +44,9 @@ public final class TrustedLoad {
             loaded = probe(segment, Math.max(baseOffset, nextOffset));
             return loaded;
         } finally {
+            segment.release();
             if (loaded == null) {
-                segment.release();
+                segment.close();
             }
         }
     }

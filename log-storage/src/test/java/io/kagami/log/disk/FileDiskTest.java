@@ -4,8 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -14,28 +12,23 @@ class FileDiskTest {
     Path root;
 
     @Test
-    void knowsWhichPartOfItsFilesIsOpen() throws IOException {
-        FileDisk small = new FileDisk(4);
-        DiskFile first = small.open(root.resolve("1"));
-        small.open(root.resolve("2")).close();
-        DiskFile second = small.open(root.resolve("2"));
-        assertThat(small.crowding()).isEqualTo(0.5);
-        second.close();
-        second.close();
-        assertThat(small.crowding()).isEqualTo(0.25);
-        first.close();
+    void reservesDescriptorsForClosedSegmentsWithinItsBudget() throws IOException {
+        FileDisk disk = new FileDisk(16);
+        disk.cache(root).countSegments(3);
+        DiskFile file = disk.open(root.resolve("1"));
+        assertThat(disk.reservedFiles()).isEqualTo(2);
+        file.close();
+        file.close();
+        assertThat(disk.reservedFiles()).isEqualTo(3);
+        disk.cache(root).countSegments(100);
+        assertThat(disk.reservedFiles()).isEqualTo(10);
     }
 
     @Test
-    void takesItsLimitFromTheSystem() throws IOException {
+    void takesItsLimitsFromTheSystem() {
         FileDisk disk = new FileDisk();
-        List<DiskFile> files = new ArrayList<>();
-        for (int i = 0; i < 20; i++) {
-            files.add(disk.open(root.resolve("" + i)));
-        }
+        disk.cache(root).countSegments(20);
         assertThat(disk.crowding()).isBetween(Double.MIN_VALUE, 0.1);
-        for (DiskFile file : files) {
-            file.close();
-        }
+        assertThat(disk.reservedFiles()).isEqualTo(20);
     }
 }

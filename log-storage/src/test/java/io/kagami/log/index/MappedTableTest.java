@@ -36,7 +36,8 @@ class MappedTableTest {
         MappedTable table = open(true);
         append(table, 0, entries);
         table.close(); // as a kill leaves it
-        assertThat(Files.size(directory.resolve("table"))).isGreaterThanOrEqualTo(entries == 0 ? 0 : 12L * ENTRIES_MAX);
+        assertThat(directory.resolve("table").toFile().length())
+                .isGreaterThanOrEqualTo(entries == 0 ? 0 : 12L * ENTRIES_MAX);
         try (MappedTable again = open(false)) {
             assertThat(again.count()).isEqualTo(entries);
         }

@@ -5,6 +5,7 @@ import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.DiskThreads;
+import io.kagami.log.disk.FileCache;
 import io.kagami.log.disk.Mapping;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
@@ -76,6 +77,11 @@ record MappedDisk(SimProvider provider, Disk real) implements Disk {
     @Override
     public double crowding() {
         return real.crowding();
+    }
+
+    @Override
+    public FileCache cache(Path directory) {
+        return real.cache(directory);
     }
 
     @Override

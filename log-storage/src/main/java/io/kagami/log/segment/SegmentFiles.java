@@ -1,0 +1,290 @@
+package io.kagami.log.segment;
+
+import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskFile;
+import io.kagami.log.disk.FileCache;
+import io.kagami.log.disk.FileReason;
+import io.kagami.log.index.AbortedTxnIndex;
+import io.kagami.log.index.OffsetIndex;
+import io.kagami.log.index.TimeIndex;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.concurrent.atomic.AtomicInteger;
+
+/**
+ * The descriptors and mappings of one segment. They are open while a lease is held; otherwise the {@link FileCache} may close them, and the next
+ * lease reopens them by name. A lease on open files takes no lock.
+ *
+ * <p>Eviction does not flush. Linux reports a failed write-back to a later descriptor only while the inode stays cached, but an inode that was
+ * dropped has no cached pages either. The next flush therefore reads back the batches that were closed unflushed: either it or the fsync fails.
+ */
+final class SegmentFiles implements FileCache.Entry {
+    private static final int CLOSED = -1;
+
+    /** With more unflushed bytes, an fsync in the background is cheaper than reading them back. */
+    private static final int READ_BACK_BYTES_MAX = 256 << 10;
+
+    private final Disk disk;
+    private final FileCache cache;
+    private final OffsetIndex offsets;
+    private final TimeIndex times;
+    private final AbortedTxnIndex aborted;
+
+    /** Changes to and from {@link #CLOSED} only under the monitor. */
+    private final AtomicInteger leases = new AtomicInteger(1);
+
+    private volatile Path path;
+    private volatile DiskFile log;
+    private volatile boolean used = true;
+
+    /** The names may belong to other files now. */
+    private volatile boolean detached;
+
+    private volatile boolean discarded;
+    private volatile IOException evictionFailure;
+    private volatile int writtenBytes;
+    private volatile int flushedBytes;
+    private volatile int bytesAtEviction;
+
+    /** Takes over open files. The caller has a lease, and must call {@link #register}. */
+    SegmentFiles(
+            Disk disk, FileCache cache, DiskFile log, OffsetIndex offsets, TimeIndex times, AbortedTxnIndex aborted) {
+        this.disk = disk;
+        this.cache = cache;
+        this.path = log.path();
+        this.log = log;
+        this.offsets = offsets;
+        this.times = times;
+        this.aborted = aborted;
+    }
+
+    void register() {
+        cache.countSegments(1);
+        cache.add(this);
+        cache.trim();
+    }
+
+    /** Needs a lease. */
+    DiskFile log() {
+        return log;
+    }
+
+    void movedTo(Path file) {
+        path = file;
+    }
+
+    int flushedBytes() {
+        return flushedBytes;
+    }
+
+    void loaded(int bytes, int flushed) {
+        writtenBytes = bytes;
+        flushedBytes = flushed;
+    }
+
+    /** Takes a lease; false if the files are closed and detached. */
+    boolean retain() throws IOException {
+        if (retainIfOpen()) {
+            return true;
+        }
+        synchronized (this) {
+            if (retainIfOpen()) {
+                return true;
+            }
+            if (detached) {
+                return false;
+            }
+            reopen();
+        }
+        cache.trim();
+        return true;
+    }
+
+    void requireLease() throws IOException {
+        if (!retain()) {
+            throw new SegmentGone(path);
+        }
+    }
+
+    boolean retainIfOpen() {
+        for (int now = leases.get(); now != CLOSED; now = leases.get()) {
+            if (leases.compareAndSet(now, now + 1)) {
+                if (!used) {
+                    used = true;
+                }
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private void reopen() throws IOException {
+        try {
+            disk.requireSize(path, writtenBytes);
+            log = disk.open(path);
+            offsets.remap();
+            times.remap();
+            aborted.reopenFile();
+        } catch (IOException | RuntimeException e) {
+            closeAll(e, offsets, times, log);
+            log = null;
+            throw e;
+        }
+        used = true;
+        leases.set(1);
+        cache.add(this);
+    }
+
+    void release() throws IOException {
+        int left = leases.decrementAndGet();
+        if (left < 0) {
+            throw new IllegalStateException("released too often: " + path);
+        }
+        if (left == 0 && discarded) {
+            closeUnlessLeased();
+        }
+    }
+
+    boolean hasDescriptor() {
+        return leases.get() != CLOSED || cache.makeRoom();
+    }
+
+    int read(ByteBuffer target, long position) throws IOException {
+        requireLease();
+        try {
+            return log.read(target, position);
+        } finally {
+            release();
+        }
+    }
+
+    void write(ByteBuffer batches, int position) throws IOException {
+        int end = position + batches.remaining();
+        requireLease();
+        try {
+            log.write(batches, position);
+            writtenBytes = end;
+        } finally {
+            release();
+        }
+    }
+
+    /** Does nothing for a segment that has left its log and is closed. */
+    void force() throws IOException {
+        if (!retain()) {
+            return;
+        }
+        try {
+            forceLog();
+            aborted.force();
+        } finally {
+            release();
+        }
+    }
+
+    private void forceLog() throws IOException {
+        int bytes = writtenBytes;
+        try {
+            if (evictionFailure != null) {
+                throw evictionFailure;
+            }
+            log.force();
+            readBack();
+        } catch (IOException e) {
+            throw new IOException("cannot force " + path + ": " + FileReason.of(e), e);
+        }
+        flushedBytes = bytes;
+    }
+
+    boolean wasEvictedUnflushed() {
+        return bytesAtEviction > flushedBytes;
+    }
+
+    private void readBack() throws IOException {
+        if (!wasEvictedUnflushed()) {
+            return;
+        }
+        BatchScan scan = new BatchScan(log::read, flushedBytes, bytesAtEviction, BatchScan.threadWindow());
+        boolean intact = true;
+        while (intact) {
+            intact = scan.next() && scan.crcValid();
+        }
+        // The writer may have flushed and truncated the file meanwhile.
+        if (scan.position() < bytesAtEviction && wasEvictedUnflushed()) {
+            throw new IOException("the disk has lost the batch that was written at position " + scan.position());
+        }
+    }
+
+    boolean needsFlush() {
+        return exceedsReadBack() && (!used || wasEvictedUnflushed());
+    }
+
+    private boolean exceedsReadBack() {
+        return writtenBytes - flushedBytes > READ_BACK_BYTES_MAX;
+    }
+
+    @Override
+    public synchronized void evict(boolean overBudget) {
+        if (used) {
+            used = false;
+        } else if (overBudget || (!detached && !exceedsReadBack())) {
+            try {
+                closeUnlessLeased();
+            } catch (IOException e) {
+                evictionFailure = e; // Network file systems report write errors on close. The next flush fails with it.
+            }
+        }
+    }
+
+    /** Waits for a reopening that is under way. */
+    synchronized void detached(boolean now) {
+        detached = now || discarded;
+    }
+
+    /** Closes the files permanently, at once or with the last lease. */
+    synchronized void discard() throws IOException {
+        if (!discarded) {
+            detached = true;
+            discarded = true;
+            cache.countSegments(-1);
+            aborted.discard();
+            closeUnlessLeased();
+        }
+    }
+
+    private synchronized void closeUnlessLeased() throws IOException {
+        if (!leases.compareAndSet(0, CLOSED)) {
+            return;
+        }
+        cache.remove(this);
+        bytesAtEviction = writtenBytes;
+        IOException failure = closeAll(null, offsets, times, aborted, log);
+        log = null;
+        if (failure != null) {
+            throw failure;
+        }
+    }
+
+    /** Skips nulls. Failures are added to the cause if there is one; otherwise the first is returned. */
+    static IOException closeAll(Exception cause, Closeable... parts) {
+        IOException first = null;
+        for (Closeable part : parts) {
+            try {
+                if (part != null) {
+                    part.close();
+                }
+            } catch (IOException | RuntimeException e) {
+                if (cause != null) {
+                    cause.addSuppressed(e);
+                } else if (first == null) {
+                    first = e instanceof IOException io ? io : new IOException(e);
+                } else {
+                    first.addSuppressed(e);
+                }
+            }
+        }
+        return first;
+    }
+}
