@@ -1,24 +1,32 @@
 package io.kagami.broker.cluster;
 
+import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.Refusal;
-import io.kagami.log.disk.FileDisk;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
-/**
- * Each partition has one file open at least: with more partitions than files a broker serves nobody, and does not start again. Clients leave
- * room for connections, and for the topics that the broker makes for coordinators and mirrors. Any thread.
- */
+/** Refuses replicas that would exhaust a broker's heap, after which it would not start again. Thread-safe. */
 public final class PartitionRoom {
-    /** A process has some hundred open before it has a partition; of many files a fifth is kept. */
-    private static final int OTHER_FILES = 500;
+    /** An idle mirror replica needs about half of this. The rest is for groups, producers and requests. */
+    private static final long HEAP_BYTES_PER_REPLICA = 16 << 10;
 
-    /** What the broker's own topics may have beyond the clients' part. */
-    private static final int OWN_PARTITIONS = 250;
+    /** The most replicas that this process takes. */
+    public static final int REPLICAS_MAX =
+            (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_REPLICA);
 
-    private PartitionRoom() {}
+    private final int nodeId;
+    /** The replicas of this node's open proposals, by broker. Until their outcomes arrive, some may also be in the image. */
+    private final Map<Integer, Long> proposed = new HashMap<>();
+
+    PartitionRoom(int nodeId) {
+        this.nodeId = nodeId;
+    }
 
     /** How many replicas of the new partitions this broker gets; an even share if the cluster chooses. */
     public static long share(ClusterImage image, int nodeId, long partitions, Placement placement) {
@@ -34,24 +42,57 @@ public final class PartitionRoom {
 
     /** Why a client's request may not add so many replicas to this broker, all its topics together; empty when it may. */
     public static Optional<Refusal> forClient(ClusterImage image, int nodeId, long added) {
-        return refusal(image, nodeId, added, FileDisk.filesMax(), 0);
+        return refusal(image, nodeId, added, REPLICAS_MAX);
     }
 
-    /** The same for whoever asks for partitions of this topic, the broker itself included. */
-    static Optional<Refusal> forAll(ClusterImage image, int nodeId, String topic, long added) {
-        return refusal(image, nodeId, added, FileDisk.filesMax(), OwnTopics.contains(topic) ? OWN_PARTITIONS : 0);
+    /** Counts the replicas by broker. Partitions without an assignment belong to this node. */
+    Map<Integer, Long> demand(int partitions, List<List<Integer>> replicas) {
+        if (replicas.isEmpty()) {
+            return Map.of(nodeId, (long) partitions);
+        }
+        Map<Integer, Long> demand = new TreeMap<>();
+        replicas.forEach(brokers -> brokers.forEach(broker -> demand.merge(broker, 1L, Long::sum)));
+        return demand;
     }
 
-    static Optional<Refusal> refusal(ClusterImage image, int nodeId, long added, long filesMax, int beyond) {
-        long there = image.topicIndex().replicasOn(nodeId);
-        long room = Math.min(filesMax - filesMax / 5, Math.max(filesMax / 4, filesMax - OTHER_FILES)) + beyond;
-        return there + added <= room
-                ? Optional.empty()
-                : Optional.of(Refusal.of(
-                        Errors.POLICY_VIOLATION,
-                        added + " more partitions beside the " + there
-                                + " there are need too many files: this broker may open " + filesMax
-                                + " (ulimit -n, and half of vm.max_map_count), which is enough for " + room
-                                + " partitions."));
+    /** Unless it refuses, the replicas count until they are {@link #release released}. */
+    synchronized Optional<Refusal> reserve(Supplier<ClusterImage> current, Map<Integer, Long> demand) {
+        // Read under the lock, so that released replicas are in the image.
+        ClusterImage image = current.get();
+        for (Map.Entry<Integer, Long> each : demand.entrySet()) {
+            int broker = each.getKey();
+            long added = each.getValue() + proposed.getOrDefault(broker, 0L);
+            Optional<Refusal> refusal =
+                    refusal(image, broker, added, broker == nodeId ? REPLICAS_MAX : Integer.MAX_VALUE);
+            if (refusal.isPresent()) {
+                return refusal;
+            }
+        }
+        demand.forEach((broker, count) -> proposed.merge(broker, count, Long::sum));
+        return Optional.empty();
+    }
+
+    synchronized void release(Map<Integer, Long> demand) {
+        demand.forEach((broker, count) ->
+                proposed.computeIfPresent(broker, (id, open) -> open.equals(count) ? null : open - count));
+    }
+
+    /** @param unreported the limit of a broker that has none in the metadata */
+    private static Optional<Refusal> refusal(ClusterImage image, int broker, long added, int unreported) {
+        int limit = image.brokers()
+                .node(broker)
+                .map(BrokerImage::replicasMax)
+                .filter(max -> max > 0)
+                .orElse(unreported);
+        long hosted = image.topicIndex().replicasOn(broker);
+        if (added <= 0 || hosted + added <= limit) {
+            return Optional.empty();
+        }
+        long neededMiB = (((hosted + added) * HEAP_BYTES_PER_REPLICA) >> 20) + 1;
+        return Optional.of(Refusal.of(
+                Errors.POLICY_VIOLATION,
+                "Broker " + broker + " has heap for " + limit + " replicas and hosts " + hosted + ", so it cannot take "
+                        + added + " more. Raise its heap (-Xmx in KAGAMI_HEAP_OPTS) above " + neededMiB
+                        + " MiB, or reassign replicas to other brokers."));
     }
 }

@@ -8,6 +8,8 @@ import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -34,7 +36,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
@@ -61,8 +62,7 @@ public final class RaftCluster implements Cluster {
     private final MetadataLoop loop;
     private final ClusterMachine machine;
     private final Consumer<Throwable> fatal;
-    /** Of proposals whose outcome is open: they aren't in the metadata yet, and need files as well. */
-    private final AtomicLong partitionsOnTheirWay = new AtomicLong();
+    private final PartitionRoom room;
 
     private volatile Raft raft;
     private volatile boolean failed;
@@ -73,6 +73,7 @@ public final class RaftCluster implements Cluster {
         this.nodeId = nodeId;
         this.directoryId = directoryId;
         this.link = link;
+        this.room = new PartitionRoom(nodeId);
         this.fatal = fatal;
         this.proposals = new Proposals(session);
         this.loop = new MetadataLoop(this::fail);
@@ -383,20 +384,24 @@ public final class RaftCluster implements Cluster {
                 replicas -> new TopicGrown(id, first, epochs, byMirror, replicas));
     }
 
-    /** For a moment one that has just been made may count twice, but none is left out. */
     private CompletionStage<ClusterImage> proposePartitions(
             String topic, int added, Placement placement, Function<List<List<Integer>>, ClusterRecord> record) {
         ClusterState image = machine.state();
-        long share = PartitionRoom.share(image, nodeId, added, placement);
-        long onTheirWay = partitionsOnTheirWay.addAndGet(share);
-        return placement
-                .check(image.brokers())
-                .or(() -> PartitionRoom.forAll(image, nodeId, topic, onTheirWay))
-                .<CompletionStage<ClusterImage>>map(
-                        refusal -> CompletableFuture.failedFuture(new Refused(refusal.errorCode(), refusal.message())))
-                .orElseGet(() -> propose(record.apply(placement.choose(
-                        image.brokers(), added, Platform.current().newRandom().nextInt()))))
-                .whenComplete((result, failure) -> partitionsOnTheirWay.addAndGet(-share));
+        Optional<Refusal> unplaced = placement.check(image.brokers());
+        if (unplaced.isPresent()) {
+            return refused(unplaced.get());
+        }
+        List<List<Integer>> replicas = placement.choose(
+                image.brokers(), added, Platform.current().newRandom().nextInt());
+        // A full broker still needs its coordinators.
+        Map<Integer, Long> demand = OwnTopics.contains(topic) ? Map.of() : room.demand(added, replicas);
+        return room.reserve(this::image, demand).map(RaftCluster::refused).orElseGet(() -> propose(
+                        record.apply(replicas))
+                .whenComplete((result, failure) -> room.release(demand)));
+    }
+
+    private static CompletionStage<ClusterImage> refused(Refusal refusal) {
+        return CompletableFuture.failedFuture(new Refused(refusal.errorCode(), refusal.message()));
     }
 
     @Override

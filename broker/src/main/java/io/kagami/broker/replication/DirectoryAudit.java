@@ -1,5 +1,6 @@
 package io.kagami.broker.replication;
 
+import io.kagami.broker.cluster.PartitionRoom;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
@@ -183,7 +184,7 @@ final class DirectoryAudit {
         });
         unseen.forEach(stamps::putIfAbsent);
         if (!stamps.isEmpty()) {
-            commit.accept(new DirectoriesStamped(self, brokerEpoch, stamps));
+            commit.accept(new DirectoriesStamped(self, brokerEpoch, stamps, PartitionRoom.REPLICAS_MAX));
         }
     }
 

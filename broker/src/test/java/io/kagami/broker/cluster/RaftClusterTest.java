@@ -15,6 +15,9 @@ import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.core.cluster.ReplicationChange;
+import io.kagami.broker.core.cluster.TestCluster;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
@@ -90,16 +93,38 @@ class RaftClusterTest {
     }
 
     @Test
-    void thereAreFewerPartitionsThanFiles() {
-        createTopic("two", Uuid.ZERO_UUID, null);
-        ClusterImage image = cluster.image();
-        assertThat(PartitionRoom.refusal(image, 1, 7998, 10_000, 0)).isEmpty();
-        assertThat(PartitionRoom.refusal(image, 1, 7999, 10_000, 0))
-                .hasValueSatisfying(refusal ->
-                        assertThat(refusal.message()).contains("7999 more", "the 2 there", "10000", "8000 partitions"));
-        assertThat(PartitionRoom.refusal(image, 1, 7999, 10_000, 1)).isEmpty();
-        assertThat(PartitionRoom.refusal(image, 1, 522, 1_024, 0)).isEmpty();
-        assertThat(PartitionRoom.refusal(image, 1, 523, 1_024, 0)).isPresent();
+    void aFullBrokerRefusesAllButInternalTopics() {
+        long epoch = cluster.register(
+                new Registration(1, cluster.directoryId(), true, Map.of(), null, 1, false, Registration.VERSION),
+                -1,
+                0);
+        get(cluster.propose(new ReplicationChange.DirectoriesStamped(1, epoch, Map.of(), 4)));
+        createTopic("a", Uuid.ZERO_UUID, null);
+        createTopic("b", Uuid.ZERO_UUID, null);
+
+        assertThat(refusal(cluster.createTopic("c", 1, Map.of(), Placement.automatic(1))))
+                .isEqualTo(Errors.POLICY_VIOLATION.code());
+        assertThat(get(cluster.createInternalTopic("__consumer_offsets", 3, Map.of(), 1))
+                        .partitions())
+                .isEqualTo(7);
+    }
+
+    @Test
+    void openProposalsCountAgainstTheCapacityOfEveryBroker() {
+        TestCluster nodes = TestCluster.of(2).withTopic("t", 1, 1, 2);
+        nodes.apply(new ReplicationChange.DirectoriesStamped(2, nodes.epoch(2), Map.of(), 4));
+        PartitionRoom room = new PartitionRoom(1);
+        Map<Integer, Long> demand = room.demand(2, List.of(List.of(1, 2), List.of(2, 1)));
+
+        assertThat(room.reserve(nodes::state, demand)).isEmpty();
+        assertThat(room.reserve(nodes::state, demand)).isPresent();
+        assertThat(room.reserve(nodes::state, Map.of(1, 100L))).isEmpty();
+        room.release(demand);
+        assertThat(room.reserve(nodes::state, Map.of(2, 3L))).isEmpty();
+        assertThat(PartitionRoom.forClient(nodes.state(), 1, PartitionRoom.REPLICAS_MAX - 1L))
+                .isEmpty();
+        assertThat(PartitionRoom.forClient(nodes.state(), 1, PartitionRoom.REPLICAS_MAX))
+                .isPresent();
     }
 
     /** A request of a client may change so many topics. */

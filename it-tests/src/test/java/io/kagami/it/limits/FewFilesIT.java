@@ -13,69 +13,38 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Future;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.CreateTopicsOptions;
-import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
-import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.errors.PolicyViolationException;
 import org.junit.jupiter.api.Test;
 
-/** A broker that may open 1024 files, as many systems let a process, does not take more partitions than it can serve. */
+/** A broker that may open 1024 files, as many systems let a process, serves more partitions and segments than that. */
 @FullTier
 class FewFilesIT {
     private static final int FILES = 1024;
     private static final Duration SOON = Duration.ofSeconds(30);
-    private static final int THIRD_OF_ALL = 200;
 
     @Test
-    void noRequestNorSeveralAtOnceMakeMorePartitionsThanThereAreFiles() {
+    void morePartitionsThanFilesAreServedAfterACrash() {
         try (KagamiProcess kagami = KagamiProcess.stopped("few-files", Map.of()).filesMax(FILES)) {
             kagami.start();
-            try (Admin admin = Fill.admin(kagami.bootstrap())) {
-                List<NewTopic> three = Stream.of("a", "b", "c")
-                        .map(name -> new NewTopic(name, THIRD_OF_ALL, (short) 1))
-                        .toList();
-                assertThat(made(admin.createTopics(three, new CreateTopicsOptions().validateOnly(true))
-                                .values()))
-                        .isZero();
-                assertThat(made(admin.createTopics(three).values())).isZero();
-
-                List<KafkaFuture<Void>> atOnce = three.stream()
-                        .map(topic -> admin.createTopics(List.of(topic)).all())
-                        .toList();
-                assertThat(atOnce.stream().filter(FewFilesIT::made).count()).isEqualTo(2);
-
-                List<String> small =
-                        IntStream.range(0, 3).mapToObj(i -> "small-" + i).toList();
-                Fill.create(
-                        kagami.bootstrap(),
-                        small.stream()
-                                .map(name -> new NewTopic(name, 1, (short) 1))
-                                .toList());
-                assertThat(small.stream()
-                                .map(name -> admin.createPartitions(
-                                                Map.of(name, NewPartitions.increaseTo(1 + THIRD_OF_ALL / 3)))
-                                        .all())
-                                .toList()
-                                .stream()
-                                .filter(FewFilesIT::made)
-                                .count())
-                        .isEqualTo(1);
-            }
+            Fill.create(
+                    kagami.bootstrap(),
+                    Stream.of("a", "b", "c")
+                            .map(name -> new NewTopic(name, FILES / 2, (short) 1))
+                            .toList());
+            Fill.one(kagami.bootstrap(), "a", "b", "c");
             kagami.kill9();
             kagami.start();
-            Fill.one(kagami.bootstrap(), "small-0", "small-1", "small-2");
+            Fill.one(kagami.bootstrap(), "a", "b", "c");
         }
     }
 
@@ -132,23 +101,6 @@ class FewFilesIT {
             Fill.get(admin.alterConsumerGroupOffsets("g", at).all());
             assertThat(Fill.get(admin.listConsumerGroupOffsets("g").partitionsToOffsetAndMetadata()))
                     .isEqualTo(at);
-        }
-    }
-
-    private static long made(Map<String, KafkaFuture<Void>> outcomes) {
-        return outcomes.values().stream().filter(FewFilesIT::made).count();
-    }
-
-    /** Any other failure is one of the test's. */
-    private static boolean made(KafkaFuture<Void> outcome) {
-        try {
-            outcome.get();
-            return true;
-        } catch (ExecutionException e) {
-            assertThat(e).hasCauseInstanceOf(PolicyViolationException.class).hasMessageContaining("ulimit -n");
-            return false;
-        } catch (InterruptedException e) {
-            throw new AssertionError(e);
         }
     }
 }

@@ -83,7 +83,10 @@ final class Assignments {
                             each.id(),
                             partition -> partition.reportLogEnd(r.broker(), each.leaderEpoch(), each.end())));
         } else if (record instanceof DirectoriesStamped r) {
-            brokers = brokers.with(brokers.node(r.broker()).orElseThrow().withStamps(r.stamps()));
+            brokers = brokers.with(brokers.node(r.broker())
+                    .orElseThrow()
+                    .withStamps(r.stamps())
+                    .withReplicasMax(r.replicasMax()));
         } else if (record instanceof LostLogsDiscarded r) {
             r.discards()
                     .forEach(each -> change(

@@ -103,7 +103,7 @@ public final class Brokers {
     Brokers register(Registration node, long epoch) {
         Map<Uuid, Long> stamps = node(node.id()).map(BrokerImage::stamps).orElse(Map.of());
         boolean tracked = with(new BrokerImage(node, epoch, true)).tracksDamage();
-        return with(new BrokerImage(node, epoch, true, tracked, stamps));
+        return with(new BrokerImage(node, epoch, true, tracked, stamps, 0));
     }
 
     Brokers with(BrokerImage node) {

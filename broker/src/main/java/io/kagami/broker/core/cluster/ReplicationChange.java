@@ -53,8 +53,12 @@ public sealed interface ReplicationChange extends ClusterRecord {
 
     record LogEndReport(PartitionId id, int leaderEpoch, LogEnd end) {}
 
-    /** Replaces all stamps of the broker's log directories; see {@link BrokerImage#stamps}. From metadata version 5. */
-    record DirectoriesStamped(int broker, long brokerEpoch, Map<Uuid, Long> stamps) implements OfBroker {}
+    /**
+     * Replaces all stamps of the broker's log directories; see {@link BrokerImage#stamps}. From metadata version 5. It also carries the broker's
+     * capacity, because older nodes must be able to read a registration.
+     */
+    record DirectoriesStamped(int broker, long brokerEpoch, Map<Uuid, Long> stamps, int replicasMax)
+            implements OfBroker {}
 
     /** Proposed by the leader: the {@link PartitionImage#lost lost} replicas empty their logs and copy its log. From metadata version 5. */
     record LostLogsDiscarded(int broker, long brokerEpoch, List<Discard> discards) implements OfBroker {}

@@ -99,6 +99,7 @@ final class ReplicationCodec {
                     each -> write(write(out, each.id()).int32(each.leaderEpoch()), each.end(), withEpochs));
         } else if (record instanceof DirectoriesStamped r) {
             writeStamps(out, r.stamps());
+            out.int32(r.replicasMax());
         } else if (record instanceof LostLogsDiscarded r) {
             out.list(r.discards(), each -> write(out, each.id()).int32(each.partitionEpoch()));
         } else if (record instanceof IncidentsDated r) {
@@ -146,7 +147,7 @@ final class ReplicationCodec {
                         in.int32(), in.int64(), in.list(() -> new AppliedTruncation(readId(in), in.int64())));
             case 11 -> new MirrorsReleased(in.list(() -> new Release(readId(in), in.int32(), in.int64(), in.int64())));
             case 12 -> readLogEnds(in, true);
-            case 13 -> new DirectoriesStamped(in.int32(), in.int64(), readMap(in, in::uuid, in::int64));
+            case 13 -> new DirectoriesStamped(in.int32(), in.int64(), readMap(in, in::uuid, in::int64), in.int32());
             case 14 ->
                 new LostLogsDiscarded(in.int32(), in.int64(), in.list(() -> new Discard(readId(in), in.int32())));
             case 15 -> new IncidentsDated(in.int64(), in.int64());
@@ -191,6 +192,7 @@ final class ReplicationCodec {
             write(out, node.registration()).int64(node.epoch()).int8(node.fenced() ? 1 : 0);
             if (withDamage) {
                 writeStamps(out.int8(node.starting() ? 1 : 0), node.stamps());
+                out.int32(node.replicasMax());
             }
         });
     }
@@ -202,7 +204,8 @@ final class ReplicationCodec {
                 in.int64(),
                 in.int8() != 0,
                 withDamage && in.int8() != 0,
-                withDamage ? readMap(in, in::uuid, in::int64) : Map.of()))) {
+                withDamage ? readMap(in, in::uuid, in::int64) : Map.of(),
+                withDamage ? in.int32() : 0))) {
             brokers = brokers.with(node);
         }
         return brokers;
