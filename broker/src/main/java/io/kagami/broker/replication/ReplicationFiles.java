@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -27,8 +28,11 @@ public final class ReplicationFiles {
     private static final String WATERMARKS = "high-watermarks";
     private static final String CLEAN_EPOCH = "clean-shutdown-epoch";
 
+    private record Entry(PartitionId id, Watermarks watermarks) {}
+
     private final Path directory;
-    private Map<PartitionId, Watermarks> written = Map.of();
+    /** In the order of the replicas, which changes only when one is added or removed. */
+    private List<Entry> written = List.of();
 
     public ReplicationFiles(Path directory) {
         this.directory = directory;
@@ -73,23 +77,23 @@ public final class ReplicationFiles {
      * @param index of an image that the replicas had followed before they were listed
      */
     public synchronized void checkpoint(long index, Collection<Replica> replicas) throws IOException {
-        Map<PartitionId, Watermarks> now = new HashMap<>();
+        List<Entry> now = new ArrayList<>(replicas.size());
         for (Replica replica : replicas) {
             boolean offline = replica.mode() == Mode.OFFLINE;
             if (!offline && replica.role().image().replicas().size() > 1) {
-                now.put(replica.id(), replica.watermarks(replica.view()));
+                now.add(new Entry(replica.id(), replica.watermarks(replica.view())));
             } else if (offline || replica.view().endOffset() > 0) {
-                now.put(replica.id(), Watermarks.ZERO);
+                now.add(new Entry(replica.id(), Watermarks.ZERO));
             }
         }
         if (!now.equals(written)) {
             write(
                     WATERMARKS,
-                    now.entrySet().stream()
-                            .map(each -> each.getKey().topicId() + " "
-                                    + each.getKey().partition() + " "
-                                    + each.getValue().high() + " "
-                                    + each.getValue().lastStable() + " " + index)
+                    now.stream()
+                            .map(each -> each.id().topicId() + " "
+                                    + each.id().partition() + " "
+                                    + each.watermarks().high() + " "
+                                    + each.watermarks().lastStable() + " " + index)
                             .toList());
             written = now;
         }

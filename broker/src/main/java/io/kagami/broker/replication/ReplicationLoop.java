@@ -153,11 +153,11 @@ public final class ReplicationLoop implements AutoCloseable {
     }
 
     private void onBrokersChanged(ClusterImage before, ClusterImage image) {
-        // A follower that has caught up can join the ISR once its broker is unfenced.
-        replicaChanges.visitAll();
         // Fencing has no effect on a single node, so logging it would mislead.
         if (!image.brokers().singleNode() && !nodeIds(before, false).equals(nodeIds(image, false))) {
             LOG.info("Active nodes: {}; fenced: {}", nodeIds(image, false), nodeIds(image, true));
+            // A follower that has caught up can join the ISR once its broker is unfenced.
+            replicaChanges.visitAll();
         }
         if (image.brokers().epoch(cluster.nodeId()) == brokerEpoch
                 && !image.brokers().node(cluster.nodeId()).orElseThrow().fenced()) {
