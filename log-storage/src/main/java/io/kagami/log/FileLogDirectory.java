@@ -42,6 +42,10 @@ public final class FileLogDirectory implements LogDirectory {
     private final OffsetFiles offsets;
     private final Set<LogName> found = ConcurrentHashMap.newKeySet();
     private final Map<LogName, PartitionLog> logs = new ConcurrentHashMap<>();
+    private final LogSelection offlineLogs = new LogSelection(logs.values(), PartitionLog::offline);
+    private final LogSelection flushedByTime = new LogSelection(
+            logs.values(),
+            log -> log instanceof SegmentedLog && log.options().flush().ms() < Long.MAX_VALUE);
     private final Map<LogName, Object> monitors = new ConcurrentHashMap<>();
     private final Map<LogName, String> refused = new ConcurrentHashMap<>();
     private final List<SegmentedLog> replaced = new ArrayList<>();
@@ -139,7 +143,7 @@ public final class FileLogDirectory implements LogDirectory {
         long begun = clock.millis();
         RecoveryLoop.forEach(
                 disk, parallel, found.stream().sorted(DirectoryNames.ORDER).toList(), name -> openFirst(name)
-                        .ifPresent(log -> logs.put(name, log)));
+                        .ifPresent(this::add));
         LOG.atInfo()
                 .addKeyValue("directory", root)
                 .addKeyValue("logs", logs.size())
@@ -194,22 +198,31 @@ public final class FileLogDirectory implements LogDirectory {
         LogOptions wanted = options.apply(name);
         LogLoader.Before before = new LogLoader.Before(
                 wasClean, recoveryPoint, startOffset, offsets.unbrokenFrom(name), offsets.abortedCount(name));
-        LogLoader.State state = loader(directory, wanted).load(before);
+        LogLoader loader = loader(directory, wanted);
+        LogLoader.State state = loader.load(before);
         offsets.loaded(name, state.unbrokenFrom());
         UUID id = written.orElse(new UUID(0, 0));
         long cleanedTo = Math.min(offsets.cleanedTo(name), state.endOffset());
-        return log(name, directory, id, wanted, state, recoveryPoint, cleanedTo);
+        SegmentedLog log = log(name, directory, id, wanted, state, recoveryPoint, cleanedTo);
+        if (wasClean && !loader.createdSegment()) {
+            log.onDirectoryFlushed();
+        }
+        return log;
     }
 
     /** Whether create got as far as the identity; without it there can be no batch, unless somebody took the file away. */
     private boolean wasCreated(Path directory) throws IOException {
-        boolean identity = false;
-        boolean batches = false;
-        for (Path file : disk.list(directory)) {
-            identity |= file.endsWith(FileNames.METADATA);
-            batches |= FileNames.baseOffset(file, FileNames.LOG).isPresent() && disk.size(file) > 0;
+        if (disk.exists(directory.resolve(FileNames.METADATA))) {
+            return true;
         }
-        return identity || batches;
+        for (Path file : disk.list(directory)) {
+            // A failing disk can make the check above miss the file.
+            if (file.endsWith(FileNames.METADATA)
+                    || (FileNames.baseOffset(file, FileNames.LOG).isPresent() && disk.size(file) > 0)) {
+                return true;
+            }
+        }
+        return false;
     }
 
     private SegmentedLog log(
@@ -232,7 +245,18 @@ public final class FileLogDirectory implements LogDirectory {
                         recoveryPoint,
                         cleanedTo,
                         removed)
-                .flushedBy(flusher);
+                .attach(flusher, this::onChanged);
+    }
+
+    /** Replaces a log of the same name. */
+    void add(PartitionLog log) {
+        logs.put(log.name(), log);
+        onChanged(log);
+    }
+
+    private void onChanged(PartitionLog log) {
+        offlineLogs.onChanged(log);
+        flushedByTime.onChanged(log);
     }
 
     private LogLoader loader(Path directory, LogOptions wanted) {
@@ -338,7 +362,7 @@ public final class FileLogDirectory implements LogDirectory {
         LogName name = from.name();
         SegmentedLog log = log(
                 name, directoryOf(name), from.topicId(), from.options(), state, state.endOffset(), from.cleanedTo());
-        logs.put(name, log);
+        add(log);
         return log;
     }
 
@@ -352,7 +376,7 @@ public final class FileLogDirectory implements LogDirectory {
     void found(LogName name) {
         found.add(name);
         if (opened) {
-            openFirst(name).ifPresent(log -> logs.put(name, log));
+            openFirst(name).ifPresent(this::add);
         }
     }
 
@@ -410,7 +434,7 @@ public final class FileLogDirectory implements LogDirectory {
 
     @Override
     public void flushDue(long nowMs) {
-        for (PartitionLog log : logs.values()) {
+        for (PartitionLog log : flushedByTime.logs()) {
             if (log instanceof SegmentedLog segmented && segmented.flushDue(nowMs)) {
                 flusher.force(segmented);
             }
@@ -420,8 +444,8 @@ public final class FileLogDirectory implements LogDirectory {
     @Override
     public void heal(long nowMs) {
         replaced.removeIf(old -> old.release("it was opened anew"));
-        List<PartitionLog> due = logs.values().stream()
-                .filter(log -> log.offline() && !refused.containsKey(log.name()))
+        List<PartitionLog> due = offlineLogs.logs().stream()
+                .filter(log -> !refused.containsKey(log.name()))
                 .filter(log -> !(log instanceof SegmentedLog segmented) || segmented.retired())
                 .filter(log -> retries.due(log.name(), nowMs))
                 .toList();
@@ -458,7 +482,7 @@ public final class FileLogDirectory implements LogDirectory {
                 if (old instanceof OfflineLog) {
                     StorageFault fault = new StorageFault(
                             "cannot open log " + name + " in " + directoryOf(name) + ": " + FileReason.of(e), e);
-                    logs.put(name, new OfflineLog(name, old.topicId(), fault));
+                    add(new OfflineLog(name, old.topicId(), fault));
                 }
             }
             retries.made(name, damaged, nowMs);
@@ -480,7 +504,7 @@ public final class FileLogDirectory implements LogDirectory {
                 .addKeyValue("endBefore", open ? old.view().endOffset() : -1)
                 .addKeyValue("tookMs", clock.millis() - nowMs)
                 .log(lost ? "Log is online again, but the disk has lost the end of it" : "Log is online again");
-        logs.put(name, log);
+        add(log);
         if (open) {
             replaced.add((SegmentedLog) old); // who reads it now gets a moment
         }
@@ -493,7 +517,7 @@ public final class FileLogDirectory implements LogDirectory {
 
     @Override
     public List<State> states() {
-        int offline = (int) logs.values().stream().filter(PartitionLog::offline).count();
+        int offline = offlineLogs.logs().size();
         return List.of(new State(root, logs.size(), offline, Optional.ofNullable(probe.trouble())));
     }
 

@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class FlushLoop implements AutoCloseable {
     /** Forces of different files that are under way together share the commits of the file system's journal. */
-    private static final int THREADS = 4;
+    private static final int THREADS = RecoveryLoop.DISK_THREADS;
 
     private static final int CLOSE_S = 5;
 

@@ -57,6 +57,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private ProducerSnapshots.Loaded snapshot;
     private long unbrokenFrom;
     private long removedEnd;
+    private boolean createdSegment;
     private Optional<StartDigest> digest;
 
     /**
@@ -112,19 +113,24 @@ final class LogLoader implements SegmentLoad.Sink {
     }
 
     State load(Before before) throws IOException {
-        new SwapRecovery(disk, directory).run();
-        List<Long> bases = List.copyOf(segmentBases());
+        List<Path> listing = new SwapRecovery(disk, directory).run();
+        List<Long> bases = List.copyOf(segmentBases(listing));
         refuseIfGone(bases, before);
-        tidy(bases);
+        tidy(bases, listing);
         removedEnd = RemovalCheckpoint.read(disk, directory);
         digest = DigestCheckpoint.read(disk, directory);
-        ProducerSnapshots snapshots = ProducerSnapshots.open(disk, directory);
+        ProducerSnapshots snapshots = ProducerSnapshots.of(disk, directory, listing);
         snapshots.removeStray(bases);
         unbrokenFrom = bases.isEmpty() ? 0 : bases.get(0);
         State trusted = before.clean() ? trust(bases, before, snapshots) : null;
         State state = trusted == null ? walk(bases, before, snapshots) : trusted;
         state.producers().expire(nowMs, producerExpiryMs);
         return state;
+    }
+
+    /** Whether {@link #load} created a segment, whose name may not be durable yet. */
+    boolean createdSegment() {
+        return createdSegment;
     }
 
     /** Reads the headers of the whole log, and the bytes of what is doubtful. */
@@ -280,9 +286,9 @@ final class LogLoader implements SegmentLoad.Sink {
         return whole ? newest.table() : null;
     }
 
-    private NavigableSet<Long> segmentBases() throws IOException {
+    private static NavigableSet<Long> segmentBases(List<Path> listing) {
         NavigableSet<Long> bases = new TreeSet<>();
-        for (Path file : disk.list(directory)) {
+        for (Path file : listing) {
             FileNames.baseOffset(file, FileNames.LOG).ifPresent(bases::add);
         }
         return bases;
@@ -302,7 +308,9 @@ final class LogLoader implements SegmentLoad.Sink {
             Checkpoint.writeText(disk, mark, "offset " + before.unbrokenFrom() + "\n");
             throw missing(before.unbrokenFrom(), bases.get(0));
         }
-        disk.delete(mark);
+        if (disk.exists(mark)) {
+            disk.delete(mark);
+        }
     }
 
     private Damage missing(long from, long to) {
@@ -313,8 +321,8 @@ final class LogLoader implements SegmentLoad.Sink {
     }
 
     /** Removes what a crash may leave half done. */
-    private void tidy(List<Long> bases) throws IOException {
-        for (Path file : disk.list(directory)) {
+    private void tidy(List<Long> bases, List<Path> listing) throws IOException {
+        for (Path file : listing) {
             String name = file.getFileName().toString();
             boolean leftover = LEFTOVERS.stream().anyMatch(name::endsWith);
             for (String suffix : List.of(FileNames.INDEX, FileNames.TIME_INDEX, FileNames.TXN_INDEX)) {
@@ -413,6 +421,7 @@ final class LogLoader implements SegmentLoad.Sink {
                     .addKeyValue("endOffset", end)
                     .log("The log ends below its start; it is emptied and begins at its start");
         }
+        createdSegment = true;
         boolean removed = !segments.isEmpty();
         // the new one first, the old one that reaches the recovery point last: a crash in between must not look like a
         // loss

@@ -20,11 +20,14 @@ import org.slf4j.LoggerFactory;
 final class LogMaker {
     private static final Logger LOG = LoggerFactory.getLogger(LogMaker.class);
 
+    /** Starting a thread costs about as much CPU as creating a log. */
+    private static final int LOGS_PER_THREAD_MIN = 4;
+
     private final Disk disk;
     private final FileLogDirectory directory;
     private final Map<LogName, PartitionLog> logs;
 
-    /** @param logs those of the directory; new ones are put into it */
+    /** @param logs those of the directory */
     LogMaker(Disk disk, FileLogDirectory directory, Map<LogName, PartitionLog> logs) {
         this.disk = disk;
         this.directory = directory;
@@ -37,7 +40,7 @@ final class LogMaker {
             try {
                 SegmentedLog log = make(wanted);
                 forceNames(List.of(log));
-                logs.put(name, log);
+                directory.add(log);
                 return log;
             } catch (IOException e) {
                 removeAfter(name, e);
@@ -61,11 +64,12 @@ final class LogMaker {
             return;
         }
         Map<LogName, SegmentedLog> made = new ConcurrentHashMap<>();
-        RecoveryLoop.forEach(disk, RecoveryLoop.DISK_THREADS, wanted, log -> makeOrNone(log)
-                .ifPresent(fresh -> made.put(log.name(), fresh)));
+        int threads = Math.min(RecoveryLoop.DISK_THREADS, wanted.size() / LOGS_PER_THREAD_MIN);
+        RecoveryLoop.forEach(
+                disk, threads, wanted, log -> makeOrNone(log).ifPresent(fresh -> made.put(log.name(), fresh)));
         try {
             forceNames(made.values());
-            logs.putAll(made);
+            made.values().forEach(directory::add);
         } catch (IOException e) {
             notCreated(made.size() + " logs", e);
             made.keySet().forEach(name -> removeAfter(name, e));

@@ -1,18 +1,25 @@
 package io.kagami.log;
 
+import io.kagami.log.OffsetJournal.Change;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.segment.SegmentList;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
 /**
  * The small tables of a data directory: how far each log is forced, where it starts, how far it is compacted, from where
  * on no segment is missing, how many aborted transactions it knows. Thread-safe.
+ *
+ * <p>A change of one log that must be durable at once goes to the {@link OffsetJournal}. The journal overrides the tables, so it is merged into
+ * them and deleted before they change in any other way.
  */
 final class OffsetFiles implements RecoveryPoint.Written {
     static final String RECOVERY_POINTS = OffsetTable.RECOVERY_POINTS;
@@ -25,6 +32,9 @@ final class OffsetFiles implements RecoveryPoint.Written {
     /** Ours too: no other file tells that a transaction index is gone, since most segments need none. */
     static final String ABORTED_COUNTS = "aborted-count-checkpoint";
 
+    /** With fewer logs, a table is about one block, and is simply rewritten. */
+    static final int JOURNAL_LOGS_MIN = 100;
+
     private final Disk disk;
     private final Path root;
     private Map<LogName, Long> recoveryPoints;
@@ -34,6 +44,11 @@ final class OffsetFiles implements RecoveryPoint.Written {
     private Map<LogName, Long> abortedCounts;
     private final Map<LogName, Long> unbrokenWhenLoaded = new HashMap<>();
     private final Set<LogName> expected = new HashSet<>();
+    private final OffsetJournal journal;
+    private final Set<String> unmergedTables = new LinkedHashSet<>();
+
+    /** Logs whose entries in memory may not be durable. */
+    private final Set<LogName> unflushed = new HashSet<>();
 
     /** Reads both; a corrupt one is as good as a missing one. */
     OffsetFiles(Disk disk, Path root) throws IOException {
@@ -44,6 +59,8 @@ final class OffsetFiles implements RecoveryPoint.Written {
         this.cleanedOffsets = read(CLEANED_OFFSETS);
         this.unbrokenOffsets = read(UNBROKEN_OFFSETS);
         this.abortedCounts = read(ABORTED_COUNTS);
+        this.journal = new OffsetJournal(disk, root);
+        apply(journal.recover());
     }
 
     synchronized long recoveryPoint(LogName name) {
@@ -83,6 +100,7 @@ final class OffsetFiles implements RecoveryPoint.Written {
     void expect(SegmentedLog log, OffsetFiles there, long point) throws IOException {
         long unbroken = there.unbrokenFrom(log);
         synchronized (this) {
+            mergeJournal();
             LogName name = log.name();
             expected.add(name);
             unbrokenWhenLoaded.put(name, unbroken);
@@ -107,30 +125,69 @@ final class OffsetFiles implements RecoveryPoint.Written {
 
     @Override
     public synchronized void raiseStart(LogName name, long start) throws IOException {
-        if (startOffset(name) < start) {
-            startOffsets.put(name, start);
-            write(START_OFFSETS, startOffsets);
-        }
+        store(name, startOffset(name) < start ? List.of(new Change(START_OFFSETS, name, start)) : List.of());
     }
 
     @Override
     public synchronized void lower(LogName name, long point, long cut) throws IOException {
+        List<Change> changes = new ArrayList<>();
         if (recoveryPoint(name) > point) {
-            recoveryPoints.put(name, point);
-            write(RECOVERY_POINTS, recoveryPoints);
+            changes.add(new Change(RECOVERY_POINTS, name, point));
         }
         if (startOffset(name) > cut) {
-            startOffsets.put(name, cut);
-            write(START_OFFSETS, startOffsets);
+            changes.add(new Change(START_OFFSETS, name, cut));
         }
         if (cleanedTo(name) > point) { // a cut inside a batch ends below itself, and what comes behind is dirty
-            cleanedOffsets.put(name, point);
-            write(CLEANED_OFFSETS, cleanedOffsets);
+            changes.add(new Change(CLEANED_OFFSETS, name, point));
+        }
+        store(name, changes);
+    }
+
+    private void store(LogName name, List<Change> changes) throws IOException {
+        boolean retry = unflushed.contains(name);
+        if (changes.isEmpty() && !retry) {
+            return;
+        }
+        if (retry || !journal.isAppendable()) {
+            mergeJournal();
+        }
+        apply(changes);
+        if (!changes.isEmpty() && Math.max(recoveryPoints.size(), startOffsets.size()) >= JOURNAL_LOGS_MIN) {
+            journal.append(changes);
+            unflushed.remove(name);
+        } else {
+            mergeJournal();
         }
     }
 
+    private void apply(List<Change> changes) throws IOException {
+        for (Change change : changes) {
+            table(change.table()).put(change.log(), change.offset());
+            unmergedTables.add(change.table());
+            unflushed.add(change.log());
+        }
+    }
+
+    private Map<LogName, Long> table(String file) throws IOException {
+        return switch (file) {
+            case RECOVERY_POINTS -> recoveryPoints;
+            case START_OFFSETS -> startOffsets;
+            case CLEANED_OFFSETS -> cleanedOffsets;
+            default -> throw new IOException(root.resolve(OffsetJournal.FILE) + " names the unknown file " + file);
+        };
+    }
+
+    private void mergeJournal() throws IOException {
+        for (String file : unmergedTables) {
+            write(file, table(file));
+        }
+        unmergedTables.clear();
+        journal.delete();
+        unflushed.clear();
+    }
+
     /**
-     * Durably removes the entries of these logs, so that later logs of the same names inherit nothing. Each file is rewritten at most once.
+     * Durably removes the entries of these logs, so that later logs of the same names inherit nothing. All share one rewrite of each file.
      * Entries that could not be removed from a file stay in memory too, so the next call tries again.
      */
     synchronized void forget(Collection<LogName> names) throws IOException {
@@ -147,6 +204,7 @@ final class OffsetFiles implements RecoveryPoint.Written {
         if (names.stream().noneMatch(offsets::containsKey)) {
             return offsets;
         }
+        mergeJournal();
         Map<LogName, Long> rest = new HashMap<>(offsets);
         names.forEach(rest::remove);
         write(file, rest);
@@ -155,6 +213,7 @@ final class OffsetFiles implements RecoveryPoint.Written {
 
     /** Writes what has changed; what a log that is offline left behind stays as it is. */
     synchronized void write(Iterable<PartitionLog> logs) throws IOException {
+        mergeJournal();
         Map<LogName, Long> points = new HashMap<>();
         Map<LogName, Long> starts = new HashMap<>();
         Map<LogName, Long> cleaned = new HashMap<>();

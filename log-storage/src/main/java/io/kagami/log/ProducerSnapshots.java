@@ -57,8 +57,12 @@ final class ProducerSnapshots {
 
     /** With the files that are there. */
     static ProducerSnapshots open(Disk disk, Path directory) throws IOException {
+        return of(disk, directory, disk.list(directory));
+    }
+
+    static ProducerSnapshots of(Disk disk, Path directory, List<Path> listing) {
         ProducerSnapshots snapshots = new ProducerSnapshots(disk, directory);
-        for (Path file : disk.list(directory)) {
+        for (Path file : listing) {
             OptionalLong offset = FileNames.baseOffset(file, FileNames.SNAPSHOT);
             if (offset.isPresent()) {
                 snapshots.files.add(offset.getAsLong());
@@ -110,6 +114,16 @@ final class ProducerSnapshots {
             known = files.contains(offset);
         }
         if (!known) {
+            take(offset, table);
+        }
+    }
+
+    /** As {@link #take}, unless the file for this offset has the same content. */
+    void takeUnlessStored(long offset, ProducerTable table) throws IOException {
+        Path file = FileNames.of(directory, offset, FileNames.SNAPSHOT);
+        if (first() != null
+                || !disk.exists(file)
+                || !ByteBuffer.wrap(disk.readAll(file, BYTES_MAX)).equals(ProducerSnapshot.write(table))) {
             take(offset, table);
         }
     }

@@ -21,6 +21,8 @@ import io.kagami.log.core.ProducerTable;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskSpace;
+import io.kagami.log.segment.BatchScan;
+import io.kagami.log.segment.FileNames;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentList;
 import java.io.IOException;
@@ -32,6 +34,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -63,6 +66,7 @@ final class SegmentedLog implements PartitionLog {
     private final Fence fence;
     private volatile long forcedMs;
     private FlushLoop flusher;
+    private Consumer<PartitionLog> onChanged;
     private boolean released;
     private volatile boolean moved;
 
@@ -154,8 +158,9 @@ final class SegmentedLog implements PartitionLog {
         chain.onDirectoryFlushed();
     }
 
-    /** Who forces without holding up the writer; set before the log is used. */
-    SegmentedLog flushedBy(FlushLoop loop) {
+    /** Called before the log is used. The listener is told when the log has gone offline or has new options. */
+    SegmentedLog attach(FlushLoop loop, Consumer<PartitionLog> listener) {
+        onChanged = listener;
         flusher = loop;
         return this;
     }
@@ -598,6 +603,7 @@ final class SegmentedLog implements PartitionLog {
     public void reconfigure(LogOptions newOptions) {
         options = newOptions;
         chain.settings(newOptions.segmentSettings());
+        onChanged.accept(this);
     }
 
     @Override
@@ -677,16 +683,31 @@ final class SegmentedLog implements PartitionLog {
         boolean clean = fence.fault() == null;
         if (clean) {
             try {
-                chain.active().seal();
-                snapshots.take(endOffset, producers);
-                force();
-                LogLoader.writeEpochs(chain.disk(), chain.directory(), epochs);
+                if (isRebuiltByOneRead()) {
+                    force();
+                } else {
+                    chain.active().seal();
+                    snapshots.takeUnlessStored(endOffset, producers);
+                    force();
+                    LogLoader.writeEpochs(chain.disk(), chain.directory(), epochs);
+                }
             } catch (IOException | InternalError | StorageFault e) {
                 LOG.atError().addKeyValue("log", name).setCause(e).log("Log could not be closed cleanly");
                 clean = false;
             }
         }
         return release("it is closed") && clean;
+    }
+
+    /** Such a log has all its history in a few batches, which a start reads faster than indexes, a snapshot and an epoch checkpoint. */
+    private boolean isRebuiltByOneRead() {
+        Segment active = chain.active();
+        return active.baseOffset() == 0
+                && startOffset == 0
+                && recovery.cuts() == 0
+                && active.size() <= BatchScan.WINDOW_BYTES
+                && active.indexEntries() == 0
+                && !chain.disk().exists(chain.directory().resolve(FileNames.EPOCHS));
     }
 
     /** What this log is, told of copies of its segments. Writer only. */
@@ -719,6 +740,7 @@ final class SegmentedLog implements PartitionLog {
         }
         released = true;
         fence.closeQuietly(why);
+        onChanged.accept(this);
         producers.discard();
         snapshots.discard();
         return chain.release();
@@ -746,9 +768,12 @@ final class SegmentedLog implements PartitionLog {
     /** Takes the log offline for a reason of its directory. Any thread. */
     void fence(StorageFault why) {
         fence.close(why);
+        onChanged.accept(this);
     }
 
     private StorageFault goOffline(String doing, Throwable e) {
-        return fence.close(doing, e, view.endOffset());
+        StorageFault fault = fence.close(doing, e, view.endOffset());
+        onChanged.accept(this);
+        return fault;
     }
 }

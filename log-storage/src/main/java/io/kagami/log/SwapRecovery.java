@@ -28,14 +28,18 @@ final class SwapRecovery {
         this.directory = directory;
     }
 
-    /** Afterwards the directory has neither {@code .cleaned} nor {@code .swap} files that matter; others are leftovers. */
-    void run() throws IOException {
-        for (Path file : disk.list(directory)) {
+    /** Afterwards the directory has neither {@code .cleaned} nor {@code .swap} files that matter; others are leftovers. Returns its files. */
+    List<Path> run() throws IOException {
+        List<Path> listing = disk.list(directory);
+        boolean changed = false;
+        for (Path file : listing) {
             OptionalLong base = FileNames.baseOffset(file, FileNames.LOG + FileNames.SWAP);
             if (base.isPresent()) {
                 finish(file, base.getAsLong());
+                changed = true;
             }
         }
+        return changed ? disk.list(directory) : listing;
     }
 
     private void finish(Path swap, long base) throws IOException {
