@@ -95,7 +95,7 @@ final class DrainRun {
                 enter(state.abandoned());
             }
         });
-        mirror.executor().after(timeoutMs + GRACE_MS, () -> enter(state.abandoned()));
+        mirror.executor().after(timeoutMs + GRACE_MS + leaders.allowanceMs(), () -> enter(state.abandoned()));
         stop.operation().advance(State.DRAINING, 0, names().size());
         stop.operation().waitingFor(this::waitingFor);
         round();
