@@ -76,6 +76,7 @@ import io.kagami.log.disk.FileDisk;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
@@ -592,6 +593,11 @@ public final class Broker implements AutoCloseable {
         @Override
         public CompletionStage<MirrorDescription> describe(String mirror) {
             return runningMirrors.describe(mirror);
+        }
+
+        @Override
+        public CompletionStage<TotalLag> lag(String mirror) {
+            return runningMirrors.lag(mirror);
         }
     }
 

@@ -32,6 +32,7 @@ import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
+import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
@@ -178,6 +179,10 @@ public final class BrokerMirrors implements AutoCloseable {
     /** Describes a mirror and its partitions, wherever its coordinator is. */
     public CompletionStage<MirrorDescription> describe(String mirror) {
         return engine.describe(mirror, true);
+    }
+
+    public CompletionStage<TotalLag> lag(String mirror) {
+        return engine.atCoordinator(mirror, CoordinatorCalls::lag);
     }
 
     /** Durable phase of a partition; null when none is known. */

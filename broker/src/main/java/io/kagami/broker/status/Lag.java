@@ -1,5 +1,6 @@
 package io.kagami.broker.status;
 
+import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -17,6 +18,10 @@ record Lag(long value, int partitions, int unknown) {
     /** The sum of the offset lags. */
     static Lag records(List<MirrorPartitionDescription> partitions) {
         return of(partitions, MirrorPartitionDescription::lag, true);
+    }
+
+    static Lag records(TotalLag total) {
+        return new Lag(total.records(), total.measured() + total.unknown(), total.unknown());
     }
 
     /** The longest time since a partition was last caught up. */

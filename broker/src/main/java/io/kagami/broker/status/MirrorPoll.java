@@ -57,6 +57,11 @@ final class MirrorPoll {
         }
     }
 
+    void addSample(Lag lag) {
+        collect();
+        history.add(elapsedMs.getAsLong(), lag);
+    }
+
     /** Call {@link #request} and {@link #collect} first. */
     MirrorStatus status(String bootstrapServers) {
         long nowMs = elapsedMs.getAsLong();

@@ -5,6 +5,7 @@ import io.kagami.broker.metrics.HttpReply;
 import io.kagami.broker.metrics.ScrapeLoop;
 import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import java.net.InetAddress;
 import java.time.InstantSource;
@@ -19,7 +20,6 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,6 +42,8 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
 
         /** As {@code kagami mirrors --describe}, with partitions. */
         CompletionStage<MirrorDescription> describe(String mirror);
+
+        CompletionStage<TotalLag> lag(String mirror);
     }
 
     private final StatusPageAccess access;
@@ -78,7 +80,7 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
         if (source.mirrors().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        return afterPolling(() -> null).exceptionally(failure -> {
+        return loop.submit(this::sampleAll).thenCompose(all -> all).exceptionally(failure -> {
             LOG.warn("The lag history of the status page misses a sample", failure);
             return null;
         });
@@ -95,29 +97,43 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
         if (page == null
                 || page.isCompletedExceptionally()
                 || (page.isDone() && elapsedMs.getAsLong() - renderedAtMs >= CACHE_MS)) {
-            page = afterPolling(this::render);
+            page = pollAndRender();
         }
         return page;
     }
 
-    /** Runs {@code then} on the loop when every mirror is described, or after a timeout. */
-    private <T> CompletableFuture<T> afterPolling(Supplier<T> then) {
+    /** Renders on the loop when every mirror is described, or after a timeout. */
+    private CompletableFuture<HttpReply> pollAndRender() {
         return loop.submit(this::requestAll)
                 .thenCompose(all -> all.completeOnTimeout(null, DESCRIBE_WAIT_MS, TimeUnit.MILLISECONDS))
                 .thenApplyAsync(
                         ignored -> {
                             polls.values().forEach(MirrorPoll::collect);
-                            return then.get();
+                            return render();
                         },
                         loop);
     }
 
-    private CompletableFuture<Void> requestAll() {
+    private void followMirrors() {
         Map<String, MirrorSpec> mirrors = source.mirrors();
         polls.keySet().retainAll(mirrors.keySet());
         for (String name : mirrors.keySet()) {
             polls.computeIfAbsent(name, key -> new MirrorPoll(name, () -> source.describe(name), elapsedMs));
         }
+    }
+
+    private CompletableFuture<Void> sampleAll() {
+        followMirrors();
+        return CompletableFuture.allOf(polls.entrySet().stream()
+                .map(poll -> source.lag(poll.getKey())
+                        .handle((total, failure) -> failure == null ? Lag.records(total) : Lag.UNKNOWN)
+                        .thenAcceptAsync(poll.getValue()::addSample, loop)
+                        .toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private CompletableFuture<Void> requestAll() {
+        followMirrors();
         return CompletableFuture.allOf(
                 polls.values().stream().map(MirrorPoll::request).toArray(CompletableFuture<?>[]::new));
     }

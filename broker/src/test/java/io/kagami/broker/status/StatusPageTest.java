@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.metrics.HttpReply;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.status.Notice;
@@ -58,6 +59,11 @@ class StatusPageTest {
         public CompletionStage<MirrorDescription> describe(String mirror) {
             describes.incrementAndGet();
             return description;
+        }
+
+        @Override
+        public CompletionStage<TotalLag> lag(String mirror) {
+            return CompletableFuture.completedFuture(new TotalLag(1234, 1, 0, 0));
         }
     };
     private final StatusPage page =
@@ -226,6 +232,7 @@ class StatusPageTest {
             page.sample().toCompletableFuture().join();
             nowMs.addAndGet(StatusPage.SAMPLE_INTERVAL_MS);
         }
+        assertThat(describes).hasValue(0);
         assertThat(fresh()).contains("4 min ago", "2,000 records");
     }
 

@@ -15,6 +15,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.sync.ConfigSync;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
@@ -160,6 +161,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             describe.run();
         }
         return response;
+    }
+
+    @Override
+    public CompletionStage<TotalLag> lag() {
+        return Stages.of(response -> leaders.lag(response::complete));
     }
 
     private MirrorDescription description(StatusSnapshot statuses, boolean withPartitions) {

@@ -4,6 +4,7 @@ import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.status.FinalLog;
+import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
@@ -33,6 +34,9 @@ public interface CoordinatorCalls {
     CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits);
 
     CompletionStage<MirrorDescription> describe(boolean withPartitions);
+
+    /** Much cheaper than {@link #describe}, because each leader sends only its sum. */
+    CompletionStage<TotalLag> lag();
 
     /** Evaluates the mirror's filters and ACLs on the source. */
     CompletionStage<SourceCheck> checkSource();

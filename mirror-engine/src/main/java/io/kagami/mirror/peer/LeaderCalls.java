@@ -9,6 +9,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
+import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Tasks;
@@ -27,6 +28,11 @@ import org.apache.kafka.common.Uuid;
 public interface LeaderCalls {
     /** Omits the partitions that the node has not loaded. */
     CompletionStage<StatusSnapshot> statuses(List<String> topics);
+
+    default CompletionStage<TotalLag> lag(List<String> topics) {
+        return statuses(topics)
+                .thenApply(statuses -> statuses.all().map(TotalLag::of).reduce(TotalLag.NONE, TotalLag::plus));
+    }
 
     /** The node's wall clock, by which the times in its {@link #statuses} were taken. */
     CompletionStage<Long> clockMs();

@@ -16,6 +16,7 @@ import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
+import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
@@ -212,6 +213,17 @@ public final class PartitionLeaders {
                 .forEach(statuses -> statuses.sort(
                         Comparator.comparingInt(status -> status.id().partition())));
         return new StatusSnapshot(byTopic, notes);
+    }
+
+    public void lag(Consumer<TotalLag> then) {
+        call(
+                partitionsOf(mirror.topicNames()),
+                STATUS_TIMEOUT_MS + allowanceMs(),
+                (peer, led) -> peer.lag(topicsOf(led)),
+                responses -> then.accept(responses.stream()
+                        .map(response -> (response.failure() == null ? response.value() : TotalLag.NONE)
+                                .expecting(response.partitions().size()))
+                        .reduce(TotalLag.NONE, TotalLag::plus)));
     }
 
     /** Sends a request to the topic's leaders without waiting for them. It can be lost, so the caller must repeat it. */
