@@ -35,6 +35,9 @@ public final class SourceConfigs {
     private final SourceCluster source;
     private final Map<String, Result> results = new HashMap<>();
 
+    /** Consecutive topics usually have equal configs, and then share one instance. */
+    private EffectiveConfigs previous;
+
     private record Result(Optional<EffectiveConfigs> configs, StartOffsets starts, boolean denied, long atMs) {}
 
     /**
@@ -131,7 +134,9 @@ public final class SourceConfigs {
         source.faults().onResponse(AclOperation.DESCRIBE_CONFIGS, topic, result.errorCode());
         long nowMs = mirror.executor().elapsedMs();
         if (error == Errors.NONE) {
-            EffectiveConfigs configs = configsOf(result);
+            EffectiveConfigs read = configsOf(result);
+            EffectiveConfigs configs = read.equals(previous) ? previous : read;
+            previous = configs;
             found.configs().put(topic, configs);
             results.put(topic, new Result(Optional.of(configs), startOffsetsOf(result), false, nowMs));
         } else {

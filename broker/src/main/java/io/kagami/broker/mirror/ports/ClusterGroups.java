@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CoordinatorGroups;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.mirror.shard.ShardBatcher;
 import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -33,7 +34,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class ClusterGroups implements LocalGroups {
     /** {@link LocalGroups} for one partition of {@code __consumer_offsets}, on its leader. */
     interface GroupCalls {
-        CompletionStage<Standing> standing(int shard, String group, List<At> partitions);
+        CompletionStage<List<Standing>> standing(int shard, List<Query> queries);
 
         CompletionStage<Map<String, Standing>> standings(int shard, Set<String> topics);
 
@@ -49,10 +50,16 @@ public final class ClusterGroups implements LocalGroups {
         CompletionStage<List<Rewound>> rewind(int shard, int sender, At partition, long toOffset, int leaderEpoch);
     }
 
+    record Query(String group, List<At> partitions) {}
+
+    /** A sync reads hundreds of groups at once; all but the first arrive within this pause. */
+    private static final long QUERY_PAUSE_MS = 5;
+
     private final Cluster cluster;
     private final CoordinatorGroups local;
     private final LocalPartitions logs;
     private final ShardRouter<GroupCalls> router;
+    private final ShardBatcher<Query, Standing> queries;
 
     /** A failback truncates all partitions at once, and each needs every shard. */
     private final SharedCall<String, Map<At, Map<String, Committed>>> reads =
@@ -65,6 +72,9 @@ public final class ClusterGroups implements LocalGroups {
         this.local = local;
         this.logs = logs;
         this.router = new ShardRouter<>(cluster, calls, OffsetsTopic.NAME, GroupCalls.class, new Served());
+        this.queries = new ShardBatcher<>(
+                (shard, batch) -> router.call(shard, leader -> leader.standing(shard, batch)),
+                shards -> QUERY_PAUSE_MS);
     }
 
     private int shards() {
@@ -86,7 +96,7 @@ public final class ClusterGroups implements LocalGroups {
     public CompletionStage<Standing> standing(String group, Collection<At> partitions) {
         return shards() == 0
                 ? CompletableFuture.completedFuture(Standing.NONE)
-                : onShardOf(group, (calls, shard) -> calls.standing(shard, group, List.copyOf(partitions)));
+                : queries.submit(OffsetsTopic.partitionOf(group, shards()), new Query(group, List.copyOf(partitions)));
     }
 
     @Override
@@ -174,8 +184,11 @@ public final class ClusterGroups implements LocalGroups {
     private final class Served implements GroupCalls {
 
         @Override
-        public CompletionStage<Standing> standing(int shard, String group, List<At> partitions) {
-            return local.standing(shard, group, partitions);
+        public CompletionStage<List<Standing>> standing(int shard, List<Query> batch) {
+            return Tasks.all(batch.stream()
+                    .map(query -> local.standing(shard, query.group(), query.partitions())
+                            .toCompletableFuture())
+                    .toList());
         }
 
         @Override
