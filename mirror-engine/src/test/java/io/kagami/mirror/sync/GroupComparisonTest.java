@@ -1,5 +1,6 @@
 package io.kagami.mirror.sync;
 
+import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -19,8 +20,6 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.SyncedOffsets;
-import java.lang.reflect.InvocationHandler;
-import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.List;
@@ -30,7 +29,6 @@ import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,20 +40,6 @@ class GroupComparisonTest {
 
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private Supplier<Map<String, Standing>> standings;
-
-    /** Implements one method of the interface, and keeps its default methods. */
-    private static <T> T port(Class<T> type, String name, Function<Object[], Object> body) {
-        return port(type, Map.of(name, body));
-    }
-
-    private static <T> T port(Class<T> type, Map<String, Function<Object[], Object>> methods) {
-        return type.cast(Proxy.newProxyInstance(
-                type.getClassLoader(),
-                new Class<?>[] {type},
-                (proxy, method, arguments) -> methods.containsKey(method.getName())
-                        ? methods.get(method.getName()).apply(arguments)
-                        : InvocationHandler.invokeDefault(proxy, method, arguments)));
-    }
 
     private ReceiptOffsets receiptOffsets() {
         MirrorContext mirror = new LeaderContext(

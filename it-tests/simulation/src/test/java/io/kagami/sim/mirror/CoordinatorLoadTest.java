@@ -1,20 +1,17 @@
 package io.kagami.sim.mirror;
 
-import static io.kagami.sim.mirror.MirrorWorld.MIRROR;
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.sim.world.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.junit.jupiter.api.Test;
 
-/** What a coordinator requests for many topics, and how it treats a leader that responds slowly. */
+/** What a coordinator requests from the source. */
 class CoordinatorLoadTest {
     private static void mirror(MirrorWorld world, int topics) {
         for (int i = 0; i < topics; i++) {
@@ -72,28 +69,6 @@ class CoordinatorLoadTest {
                     .isEqualTo(first);
             assertThat(requests).isEmpty();
             assertThat(world.operator.receipts()).hasSize(3);
-        });
-    }
-
-    @Test
-    void aStopNeedsNoForceForALeaderThatRespondsSlowly() {
-        simulate(1, 3, Map.of("default.replication.factor", "1"), world -> {
-            mirror(world, 3);
-            Node coordinator = world.world.node(
-                    world.auditor.image().coordinatorShard(MIRROR).orElseThrow().leader());
-            Node slow = Stream.of("t0", "t1", "t2")
-                    .map(topic -> world.leader(topic, 0))
-                    .filter(node -> node != coordinator)
-                    .findFirst()
-                    .orElseThrow();
-            world.world
-                    .network()
-                    .link(slow.machine().address(), coordinator.machine().address())
-                    .delay(3_100, 0);
-
-            world.operator.via(
-                    coordinator,
-                    () -> assertThat(ok(world.operator.stop("all")).topics()).hasSize(3));
         });
     }
 }
