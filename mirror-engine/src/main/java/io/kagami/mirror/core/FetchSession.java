@@ -41,7 +41,7 @@ public final class FetchSession<K> {
     /** What the server's session holds. */
     private final Set<K> atServer = new HashSet<>();
     /** Part of {@link #atServer} that was removed here. */
-    private final Set<K> forgotten = new LinkedHashSet<>();
+    private Set<K> forgotten = new LinkedHashSet<>();
 
     private int sessionId;
     private int sessionEpoch = INITIAL_EPOCH;
@@ -103,7 +103,7 @@ public final class FetchSession<K> {
         toForget.forEach(atServer::remove);
         atServer.addAll(toSend.keySet());
         dirty = new LinkedHashSet<>(); // clear() would cost as much as the largest request so far
-        forgotten.clear();
+        forgotten = new LinkedHashSet<>();
         return new Plan<>(number, sessionId, sessionEpoch, full, toSend, toForget);
     }
 
