@@ -11,10 +11,13 @@ import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.DoubleSupplier;
 
 /** The gauges that tell whether a mirror keeps up. The loop publishes a snapshot, which scrapes read on other threads. */
 public final class LagMeters {
+    private static final String OTHER = "(other)";
+
     /**
      * The lag of some partitions.
      *
@@ -69,19 +72,25 @@ public final class LagMeters {
                 .register(registry);
     }
 
-    public void publish(boolean sourceUp, Map<String, Lag> topics, Collection<Stall> stalls) {
+    /** @param idleTopics those with further partitions, all of which were caught up at {@code idleAtMs}; only the labelled ones are visited */
+    public void publish(
+            boolean sourceUp,
+            Map<String, Lag> topics,
+            Set<String> idleTopics,
+            long idleAtMs,
+            Collection<Stall> stalls) {
         Map<String, Lag> labelled = new HashMap<>();
-        topics.forEach((topic, lag) -> {
-            String label = topicMeters.containsKey(topic) || topicMeters.size() < MirrorMeters.TOPIC_TAGS_MAX
-                    ? topic
-                    : "(other)";
-            labelled.merge(label, lag, Lag::plus);
-            topicMeters.computeIfAbsent(
-                    label,
-                    name -> gauge("topic.lag", tags.and("topic", name), () -> snapshot.topics()
-                            .getOrDefault(name, Lag.NONE)
-                            .gauge()));
-        });
+        topics.forEach((topic, lag) -> labelled.merge(register(topic), lag, Lag::plus));
+        Lag idle = new Lag(0, 0, idleAtMs);
+        for (String topic : idleTopics) {
+            if (register(topic).equals(OTHER)) {
+                labelled.merge(OTHER, idle, Lag::plus);
+                break;
+            }
+        }
+        topicMeters.keySet().stream()
+                .filter(idleTopics::contains)
+                .forEach(topic -> labelled.merge(topic, idle, Lag::plus));
         for (String label : List.copyOf(topicMeters.keySet())) {
             if (!labelled.containsKey(label)) {
                 registry.remove(topicMeters.remove(label));
@@ -89,6 +98,18 @@ public final class LagMeters {
         }
         snapshot = new Snapshot(
                 sourceUp, labelled.values().stream().reduce(Lag.NONE, Lag::plus), labelled, List.copyOf(stalls));
+    }
+
+    /** Returns the label of the topic's gauge. */
+    private String register(String topic) {
+        String label =
+                topicMeters.containsKey(topic) || topicMeters.size() < MirrorMeters.TOPIC_TAGS_MAX ? topic : OTHER;
+        topicMeters.computeIfAbsent(
+                label,
+                name -> gauge("topic.lag", tags.and("topic", name), () -> snapshot.topics()
+                        .getOrDefault(name, Lag.NONE)
+                        .gauge()));
+        return label;
     }
 
     void close() {

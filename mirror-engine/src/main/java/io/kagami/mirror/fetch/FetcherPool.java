@@ -116,6 +116,7 @@ final class FetcherPool {
     void detach(PartitionFetch part) {
         leaderless.remove(part);
         part.recordIdleProgress();
+        part.owner().fetchChanged();
         SourceFetcher from = part.assignment().unassign();
         part.compaction().onUnassigned();
         TailCheck.drop(part);

@@ -25,9 +25,6 @@ import org.apache.kafka.common.Uuid;
 
 /** One partition in the fetch pipeline: what the source has reported about it, and the private state of each stage. Used on the mirror's loop only. */
 public final class PartitionFetch {
-    /** How much longer than two fetch waits a measurement counts as current. */
-    private static final long CURRENT_MS = 5_000;
-
     private static final long BLOCKED_MS = 1_000;
 
     private final LeaderContext mirror;
@@ -315,11 +312,12 @@ public final class PartitionFetch {
 
     /** Whether fetch responses keep the source's end offset up to date. */
     public boolean isCurrent() {
-        return assignment.responded()
-                && isConnected()
-                && !fetcher().throttled()
-                && lastMeasuredAt().ageMs(mirror.executor())
-                        <= 2L * mirror.config().fetch().waitMs() + CURRENT_MS;
+        return assignment.responded() && isAssigned() && fetcher().isCurrent(lastMeasuredAt());
+    }
+
+    /** The session that measures this partition until the next {@link PartitionOwner#fetchChanged}; empty during a write or a catch-up. */
+    public Optional<SessionMeasurement> session() {
+        return assignment.isTracked() && !isWriting() ? Optional.ofNullable(fetcher()) : Optional.empty();
     }
 
     private long lag(long end) {

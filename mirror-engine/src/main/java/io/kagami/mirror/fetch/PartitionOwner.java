@@ -36,4 +36,7 @@ public interface PartitionOwner {
 
     /** No append or truncation is in flight any more. */
     void writesFinished();
+
+    /** A response of its session has reported the partition, or it has left its fetcher. */
+    void fetchChanged();
 }

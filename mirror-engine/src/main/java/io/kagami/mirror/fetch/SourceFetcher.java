@@ -28,6 +28,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -41,7 +42,7 @@ import org.slf4j.LoggerFactory;
  * while one response is being appended. Partitions with a backlog move to a {@link CatchUp}. A lost connection fails no partition and
  * is retried indefinitely. Used on the mirror's loop only.
  */
-final class SourceFetcher implements CatchUp.Owner {
+final class SourceFetcher implements CatchUp.Owner, SessionMeasurement {
     private static final Logger LOG = LoggerFactory.getLogger(SourceFetcher.class);
     private static final short FETCH = 1;
     private static final int UNAPPENDED_RESPONSES_MAX = 1;
@@ -52,6 +53,8 @@ final class SourceFetcher implements CatchUp.Owner {
     private static final long CATCH_UP_IDLE_MS = 10_000;
     /** A partition that was caught up this recently stays in the session if a response has no room for it. */
     private static final long RECENT_MS = 5_000;
+    /** How much longer than two fetch waits a measurement counts as current. */
+    private static final long CURRENT_MS = 5_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -215,9 +218,18 @@ final class SourceFetcher implements CatchUp.Owner {
         return requestedAt;
     }
 
-    /** Whether the last response was empty because of a quota (KIP-219). */
-    boolean throttled() {
-        return throttled;
+    /** Whether responses keep a measurement of that time up to date. One that a quota has emptied (KIP-219) does not. */
+    boolean isCurrent(Moment at) {
+        return connected()
+                && !throttled
+                && at.ageMs(mirror.executor()) <= 2L * mirror.config().fetch().waitMs() + CURRENT_MS;
+    }
+
+    @Override
+    public OptionalLong currentAgeMs() {
+        return source.isReachable() && measuredAt.isKnown() && isCurrent(measuredAt)
+                ? OptionalLong.of(measuredAt.ageMs(mirror.executor()))
+                : OptionalLong.empty();
     }
 
     boolean isEmpty() {
@@ -559,6 +571,7 @@ final class SourceFetcher implements CatchUp.Owner {
         PartitionFetch part = parts.get(key);
         if (requested != null && part != null) {
             reported.put(part, requested);
+            part.owner().fetchChanged();
             listener.onPartition(this, part, requested, data, buffer);
         }
     }

@@ -7,6 +7,7 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Progress;
 import io.kagami.mirror.core.Stall;
 import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.fetch.SessionMeasurement;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
@@ -14,13 +15,13 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.FetchStatus;
 import io.kagami.mirror.status.SourceEnd;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 
 /**
  * Publishes a mirror's lag and finds stalled partitions. Where fetch responses give no current end offset, because a partition is paused, failed or
@@ -37,8 +38,12 @@ final class LagMonitor {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final Supplier<Collection<PartitionLifecycle>> parts;
+    private final PartitionRegistry parts;
     private final Predicate<PartitionFetch> heldBack;
+    private final IdlePartitions idle = new IdlePartitions();
+    /** The partitions that the next pass visits: all but idle and stopped ones. */
+    private final Set<PartitionLifecycle> due = new LinkedHashSet<>();
+
     private final Map<PartitionLifecycle, Sample> polled = new HashMap<>();
     private final Map<PartitionLifecycle, Stall> stalls = new HashMap<>();
     private final Map<PartitionLifecycle, Progress> progress = new HashMap<>();
@@ -51,10 +56,7 @@ final class LagMonitor {
 
     /** @param heldBack whether a partition waits for priority topics */
     LagMonitor(
-            MirrorContext mirror,
-            SourceCluster source,
-            Supplier<Collection<PartitionLifecycle>> parts,
-            Predicate<PartitionFetch> heldBack) {
+            MirrorContext mirror, SourceCluster source, PartitionRegistry parts, Predicate<PartitionFetch> heldBack) {
         this.mirror = mirror;
         this.source = source;
         this.parts = parts;
@@ -67,9 +69,12 @@ final class LagMonitor {
         Map<String, LagMeters.Lag> topics = new HashMap<>();
         List<PartitionLifecycle> unmeasured = new ArrayList<>();
         stalls.clear();
-        for (PartitionLifecycle part : parts.get()) {
+        idle.check(nowMs).forEach(this::wake);
+        List<PartitionLifecycle> visited = List.copyOf(due);
+        for (PartitionLifecycle part : visited) {
             if (part.phase() == Phase.STOPPING || part.phase() == Phase.STOPPED) {
                 progress.remove(part);
+                due.remove(part);
                 continue;
             }
             part.checkRecopy();
@@ -89,6 +94,11 @@ final class LagMonitor {
             // A new partition's first fetch usually makes a poll unnecessary.
             if (!isNew && !part.fetch().isCurrent()) {
                 unmeasured.add(part);
+            }
+            boolean complete = comparable && lag == 0 && end == sample.sourceEnd();
+            Optional<SessionMeasurement> session = part.fetch().session();
+            if (complete && session.isPresent() && idle.add(part, session.get(), nowMs)) {
+                due.remove(part);
             }
             topics.merge(
                     part.id().topic(),
@@ -112,11 +122,28 @@ final class LagMonitor {
                                 && source.silentMs() != Long.MAX_VALUE
                                 && !hangs,
                         topics,
+                        idle.topics(),
+                        idle.caughtUpAtMs(),
                         reasons);
         poll(unmeasured, nowMs);
-        // Many partitions are visited less often, so that an idle broker's cost stays constant.
+        // Many busy partitions are visited less often, so that the cost stays constant.
         timer = mirror.executor()
-                .after(Math.max(INTERVAL_MS, parts.get().size() * 1000L / PARTS_PER_SECOND), this::publish);
+                .after(Math.max(INTERVAL_MS, visited.size() * 1000L / PARTS_PER_SECOND), this::publish);
+    }
+
+    /** Has the next pass visit a partition that is new or may have changed. */
+    void wake(PartitionLifecycle part) {
+        if (due.contains(part) || !isLed(part)) {
+            return;
+        }
+        due.add(part);
+        idle.remove(part)
+                .ifPresent(atMs -> progress.computeIfPresent(
+                        part, (key, last) -> last.observe(last.localEnd(), last.localEnd(), atMs, atMs)));
+    }
+
+    private boolean isLed(PartitionLifecycle part) {
+        return parts.find(part.id()).filter(part::equals).isPresent();
     }
 
     private Sample newestSample(PartitionLifecycle part, long nowMs) {
@@ -141,6 +168,8 @@ final class LagMonitor {
     }
 
     void remove(PartitionLifecycle part) {
+        due.remove(part);
+        idle.remove(part);
         polled.remove(part);
         progress.remove(part);
     }
@@ -162,9 +191,10 @@ final class LagMonitor {
                 unmeasured.stream().map(part -> part.id().topic()).distinct().toList(),
                 metadata -> EndOffsets.read(source, keys, ends -> {
                     polling = false;
-                    for (PartitionLifecycle part : parts.get()) {
+                    for (PartitionLifecycle part : unmeasured) {
                         EndOffsets.End end = ends.get(part.fetch().sourceKey());
-                        if (end != null && end.error() == null) {
+                        if (end != null && end.error() == null && isLed(part)) {
+                            wake(part);
                             polled.put(part, new Sample(end.offset(), nowMs));
                         }
                     }

@@ -93,7 +93,7 @@ public final class MirrorLeader implements LeaderCalls {
                 fetchers,
                 new Alignment(mirror, source, probe, retention),
                 new StopRunner(mirror, positions, events),
-                new LagMonitor(mirror, source, partitions::all, fetchers::waitsForPriority),
+                new LagMonitor(mirror, source, partitions, fetchers::waitsForPriority),
                 events,
                 new StateChangeLog(mirror),
                 () -> ++actions,

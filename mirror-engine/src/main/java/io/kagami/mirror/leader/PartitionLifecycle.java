@@ -152,6 +152,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         boolean newRequest = evaluatedIndex != topic.desiredIndex();
         evaluatedIndex = topic.desiredIndex();
         recopying = topic.isRecopying();
+        shared.lag().wake(this);
         if (evaluatedFor != topic.desired() || (newRequest && topic.desired() == Desired.STOPPED)) {
             evaluate();
         } else if (newRequest) {
@@ -221,6 +222,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
     @Override
     public void entered(PartitionState before, List<Effect> effects) {
         Phase phase = phase();
+        shared.lag().wake(this);
         if (before == null || before.phase() != phase) {
             note = null;
             if (phase == Phase.MIRRORING) {
@@ -367,6 +369,11 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
     @Override
     public void raiseEpoch(int target) {
         epoch.raiseInBackground(target);
+    }
+
+    @Override
+    public void fetchChanged() {
+        shared.lag().wake(this);
     }
 
     @Override

@@ -6,12 +6,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import io.kagami.mirror.core.Phase;
+import io.kagami.sim.world.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 /** Counts the source requests and log lines that a change costs on the partition leaders. */
@@ -83,6 +85,33 @@ class LeaderCostTest {
                     .toList();
             assertThat(counts).hasSizeLessThan(4);
             assertThat(counts.stream().mapToInt(count -> count).sum()).isEqualTo(PARTITIONS);
+        });
+    }
+
+    /** There are more partitions than the lag monitor sweeps in a second. */
+    @Test
+    void theGaugesOfIdlePartitionsFollowTheirSessionAndTheirOwnErrors() {
+        simulate(1, 1, NO_REFRESH, world -> {
+            int partitions = 130;
+            world.source.create("t", partitions);
+            world.startMirror();
+            world.run(10_000);
+            Node node = world.world.node(1);
+            assertThat(node.mirrorGauge("topic.lag", "topic", "t")).isZero();
+            assertThat(node.mirrorGauge("caught.up.age.seconds")).isLessThan(3);
+
+            world.source.stopAll();
+            world.run(1_200);
+            assertThat(node.mirrorGauge("lag.unknown.partitions")).isEqualTo(partitions);
+            assertThat(node.mirrorGauge("caught.up.age.seconds")).isBetween(1.0, 4.0);
+
+            world.source.startAll();
+            world.run(10_000);
+            assertThat(node.mirrorGauge("lag")).isZero();
+
+            world.source.refused = Errors.NOT_LEADER_OR_FOLLOWER;
+            world.run(1_900);
+            assertThat(node.mirrorGauge("lag.unknown.partitions")).isEqualTo(partitions);
         });
     }
 
