@@ -4,6 +4,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.LastPosition;
+import java.util.List;
 
 /** Which records of {@code __mirror_state} still belong to a topic. The others are ignored and deleted. */
 public final class StoredKeys {
@@ -31,8 +32,8 @@ public final class StoredKeys {
     }
 
     /** Whether a topic was deleted or has left its mirror, so that records may have become obsolete. */
-    public static boolean anyEnded(ClusterImage before, ClusterImage after) {
-        return TopicChange.between(before, after).stream().anyMatch(change -> change.deletes() || leavesMirror(change));
+    public static boolean anyEnded(List<TopicChange> changes) {
+        return changes.stream().anyMatch(change -> change.deletes() || leavesMirror(change));
     }
 
     private static boolean leavesMirror(TopicChange change) {

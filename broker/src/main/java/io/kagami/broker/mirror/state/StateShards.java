@@ -5,6 +5,7 @@ import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.mirror.FencedWrite;
 import io.kagami.broker.core.mirror.StateTable;
@@ -127,11 +128,11 @@ final class StateShards implements StateCalls, AutoCloseable {
         this.shards = new LedShards<>(node, topic, Held::new, this::forgetObsolete);
     }
 
-    void onImage(ClusterImage before, ClusterImage after) {
-        if (before.topics() != after.topics()) {
+    void onChanges(List<TopicChange> changes) {
+        if (!changes.isEmpty()) {
             shards.follow();
         }
-        if (StoredKeys.anyEnded(before, after)) {
+        if (StoredKeys.anyEnded(changes)) {
             shards.all().stream().filter(Shard::isLoaded).forEach(this::forgetObsolete);
         }
     }

@@ -99,14 +99,15 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     }
 
     private void onImage(ClusterImage before, ClusterImage after) {
-        local.onImage(before, after);
-        for (TopicChange change : TopicChange.between(before, after)) {
+        List<TopicChange> changes = TopicChange.between(before, after);
+        local.onChanges(changes);
+        for (TopicChange change : changes) {
             if (change.before() != null) {
                 dropLostClaims(change.before());
             }
         }
         offsets.keySet().retainAll(after.mirrors().keySet());
-        if (StoredKeys.anyEnded(before, after)) {
+        if (StoredKeys.anyEnded(changes)) {
             offsets.values().forEach(copy -> copy.keySet().removeIf(key -> !StoredKeys.isCurrent(after, key)));
         }
     }
