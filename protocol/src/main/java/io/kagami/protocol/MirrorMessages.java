@@ -205,7 +205,7 @@ public final class MirrorMessages {
 
     /**
      * @param errorMessage null, or with error code 0 what there is to say of a success
-     * @param loss of a topic that has failed over; null in other results, and in a stored one
+     * @param loss of a topic that has failed over; null in other results
      */
     public record TopicResult(
             String topic,
