@@ -37,6 +37,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
@@ -76,6 +77,11 @@ final class Receipts {
     /** At most one for each topic. They wait here, because the ledger keeps the JSON of every receipt that it has yet to write. */
     private final Queue<Draft> queued = new ArrayDeque<>();
 
+    private final Supplier<? extends List<?>> changes;
+
+    /** Whether a stopped topic may lack its receipt although no topic has changed. */
+    private boolean incomplete;
+
     private boolean writing;
     private boolean closed;
 
@@ -96,6 +102,7 @@ final class Receipts {
         this.ends = new SourceEndLookup(mirror, source);
         this.syncs = syncs;
         this.written = written;
+        this.changes = mirror.cluster().topicDeltas(mirror.name());
         this.released = new Batcher<>(
                 mirror.executor(), topics -> PartitionLeaders.batches(topics).forEach(this::request));
     }
@@ -133,7 +140,13 @@ final class Receipts {
     /** The last partition can become writable while there is no coordinator, and a leader can fail before it has reported. */
     private void poll() {
         if (!closed) {
-            mirror.cluster().topicsOf(mirror.name()).forEach(this::consider);
+            if (!changes.get().isEmpty() || incomplete) {
+                List<LocalTopic> lacking = mirror.cluster().topicsOf(mirror.name()).stream()
+                        .filter(topic -> topic.desired() == Desired.STOPPED && of(topic) == null)
+                        .toList();
+                incomplete = !lacking.isEmpty();
+                lacking.forEach(this::consider);
+            }
             mirror.executor().after(leaders.pollMs(POLL_MS), this::poll);
         }
     }
@@ -274,6 +287,7 @@ final class Receipts {
         inWork.remove(Stop.of(receipt));
         reportedAgain.remove(Stop.of(receipt));
         latest.put(receipt.topic(), receipt.withoutGroups());
+        incomplete = true; // a late receipt can displace that of a later stop
         syncs.receiptWritten(receipt.topic());
         written.accept(receipt.topic());
     }

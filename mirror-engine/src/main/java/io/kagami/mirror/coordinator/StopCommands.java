@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.ReceiptText;
 import io.kagami.mirror.core.StopRequest;
@@ -39,6 +40,11 @@ final class StopCommands {
     private static final long IDLE_MS = 30_000;
 
     private static final long PROGRESS_MS = 1_000;
+
+    /** From this many partitions, a stop can take long to release its first, because all of them take each step together. */
+    private static final int LARGE_STOP_PARTITIONS = 500;
+
+    private static final long STEPS_POLL_MS = 10_000;
     /** How long a stop waits for the successors of failed leaders before it needs {@code --force}. */
     private static final long ELECTION_MS = 12_000;
 
@@ -192,12 +198,55 @@ final class StopCommands {
         waiting.add(command);
         leaders.broadcast(LeaderCalls::applyDesiredStates, this::respondToFinished);
         trackProgress(command, -1);
+        int partitions = topics.stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .mapToInt(LocalTopic::partitions)
+                .sum();
+        if (partitions >= LARGE_STOP_PARTITIONS) {
+            mirror.executor().after(STEPS_POLL_MS, () -> trackSteps(command, 0));
+        }
+    }
+
+    /** While nothing is released, the earlier steps count as progress. Their number is bounded, so a blocked stop still times out. */
+    private void trackSteps(Waiting command, long stepsBefore) {
+        Operation operation = command.stop().operation();
+        leaders.statuses(
+                waiting.contains(command) && operation.idleMs() >= STEPS_POLL_MS ? command.topics() : List.of(),
+                statuses -> {
+                    if (!waiting.contains(command)) {
+                        return;
+                    }
+                    long steps =
+                            statuses.all().mapToLong(StopCommands::stepsDone).sum();
+                    if (steps > stepsBefore) {
+                        operation.advance(
+                                State.STOPPING,
+                                finished(command),
+                                command.topics().size());
+                    }
+                    mirror.executor().after(STEPS_POLL_MS, () -> trackSteps(command, Math.max(steps, stepsBefore)));
+                });
+    }
+
+    /** The steps that a status shows: STOPPING is stored, the control records are appended, they are replicated, STOPPED is stored. */
+    private static int stepsDone(PartitionStatus part) {
+        if (part.phase() != Phase.STOPPING) {
+            return part.phase() == Phase.STOPPED ? 4 : 0;
+        }
+        return part.log()
+                .filter(log -> log.lastBatchEpoch() == log.leaderEpoch())
+                .map(log -> log.highWatermark() < log.endOffset() ? 2 : 3)
+                .orElse(1);
+    }
+
+    private int finished(Waiting command) {
+        return (int) command.topics().stream().filter(this::isFinished).count();
     }
 
     /** @param stepsBefore the writable partitions and the receipts so far */
     private void trackProgress(Waiting command, long stepsBefore) {
         Operation operation = command.stop().operation();
-        int finished = (int) command.topics().stream().filter(this::isFinished).count();
+        int finished = finished(command);
         long steps = finished
                 + command.topics().stream()
                         .flatMap(name -> mirror.cluster().topic(name).stream())
@@ -210,7 +259,8 @@ final class StopCommands {
         if (operation.idleMs() >= IDLE_MS + 2 * leaders.allowanceMs()) {
             respond(command);
         } else if (waiting.contains(command)) {
-            mirror.executor().after(PROGRESS_MS, () -> trackProgress(command, Math.max(steps, stepsBefore)));
+            mirror.executor()
+                    .after(leaders.pollMs(PROGRESS_MS), () -> trackProgress(command, Math.max(steps, stepsBefore)));
         }
     }
 
