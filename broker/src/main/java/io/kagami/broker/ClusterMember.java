@@ -20,6 +20,7 @@ import io.kagami.log.disk.WatchedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -36,6 +37,8 @@ final class ClusterMember implements AutoCloseable {
     private final ReplicationThrottle leaderThrottle;
     private final ReplicationThrottle followerThrottle;
     private final boolean servesConsumers;
+    private final AtomicBoolean checkpointDue = new AtomicBoolean(true);
+    private long checkpointIndex;
     private long brokerEpoch;
 
     /** Starts the controller's timers, and touches no log directory. */
@@ -93,7 +96,7 @@ final class ClusterMember implements AutoCloseable {
     }
 
     LocalNode localNode(DirectoryEvidence evidence) {
-        return new LocalNode(cluster.nodeId(), nowMs, files.watermarks(cluster.image()), evidence);
+        return new LocalNode(cluster.nodeId(), nowMs, files.watermarks(cluster.image()), evidence, checkpointDue);
     }
 
     ReplicationThrottle leaderThrottle() {
@@ -105,10 +108,17 @@ final class ClusterMember implements AutoCloseable {
         loop.serve(partitions, followerThrottle, servesConsumers, diskHangs).join();
     }
 
-    void checkpoint(PartitionTable partitions) {
+    /** Does not visit the replicas of an idle node. */
+    synchronized void checkpoint(PartitionTable partitions) {
+        long index = cluster.image().index();
+        if (!checkpointDue.getAndSet(false) && index == checkpointIndex) {
+            return;
+        }
+        checkpointIndex = index;
         try {
-            files.checkpoint(cluster.image().index(), partitions.replicas());
+            files.checkpoint(index, partitions.replicas());
         } catch (IOException e) {
+            checkpointDue.set(true);
             throw new UncheckedIOException(e);
         }
     }

@@ -3,6 +3,7 @@ package io.kagami.broker.partition;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.replication.Watermarks;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
@@ -10,6 +11,11 @@ import java.util.function.LongSupplier;
  *
  * @param nowMs a monotonic clock that stands still while the process is paused
  * @param checkpoint the watermarks that the previous run stored
+ * @param checkpointDue set after a replica's log, mode or watermarks have changed
  */
 public record LocalNode(
-        int id, LongSupplier nowMs, Map<PartitionId, Watermarks> checkpoint, DirectoryEvidence evidence) {}
+        int id,
+        LongSupplier nowMs,
+        Map<PartitionId, Watermarks> checkpoint,
+        DirectoryEvidence evidence,
+        AtomicBoolean checkpointDue) {}

@@ -92,6 +92,13 @@ public final class ReplicaRole {
         listener.set(next);
     }
 
+    /** All replicas share the flag, so it is written only if it changes. */
+    private void requestCheckpoint() {
+        if (!node.checkpointDue().get()) {
+            node.checkpointDue().set(true);
+        }
+    }
+
     private void notifyListener() {
         Runnable once = listener.getAndSet(null);
         if (once != null) {
@@ -126,6 +133,7 @@ public final class ReplicaRole {
 
     /** Call it after the log, the leader epoch, the mode or the image has changed. */
     void announceChange() {
+        requestCheckpoint();
         List<Parked> woken;
         synchronized (this) {
             woken = List.copyOf(parked);
@@ -230,6 +238,7 @@ public final class ReplicaRole {
     /** On the leader's loop. */
     void appended(LogView view) {
         if (watermarks == null) {
+            requestCheckpoint();
             onHighWatermark.accept(view.endOffset());
         } else {
             update(replica -> replica.appended(view.endOffset(), view.lastStableOffset()));
@@ -395,6 +404,7 @@ public final class ReplicaRole {
             after.add(() -> write.committed().complete(null));
         }
         if (now != null && !now.equals(before)) {
+            requestCheckpoint();
             after.add(() -> onHighWatermark.accept(now.high()));
         }
     }

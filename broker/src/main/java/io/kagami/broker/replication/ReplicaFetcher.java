@@ -47,6 +47,7 @@ final class ReplicaFetcher {
 
     private static final long BACKOFF_MAX_MS = 1_000;
     private static final long RECONNECT_MS = 250;
+    private static final long WARN_EVERY_MS = 10_000;
 
     /** A follower without room discards the records, but must still learn the leader's log start offset. */
     private static final long FULL_DISK_MS = 3_000;
@@ -78,6 +79,7 @@ final class ReplicaFetcher {
     /** No waiting partition is due before this time. */
     private long nextDueMs = Long.MAX_VALUE;
 
+    private long lagWarningDueMs = Long.MIN_VALUE;
     private Connection connection;
     /** Whether a connection attempt, a request, its appends or a reconnect delay is in progress. */
     private boolean busy;
@@ -363,7 +365,7 @@ final class ReplicaFetcher {
             assignment.replica().role().lease().revoke();
         }
         if (error != Errors.NONE && error != Errors.OFFSET_OUT_OF_RANGE) {
-            backOff(id, error.message());
+            backOff(id, error.message(), error == Errors.UNKNOWN_LEADER_EPOCH || error == Errors.FENCED_LEADER_EPOCH);
             return CompletableFuture.completedFuture(null);
         }
         ByteBuffer records = RecordBatches.bytes(data.records());
@@ -401,15 +403,25 @@ final class ReplicaFetcher {
         } else if (Causes.of(failure) instanceof KafkaStorageException) {
             pause(id, FULL_DISK_MS);
         } else {
-            backOff(id, Causes.of(failure).getMessage());
+            backOff(id, Causes.of(failure).getMessage(), false);
         }
     }
 
+    /** Late metadata affects many partitions at once, and one warning stands for them all. */
+    private boolean claimLagWarning() {
+        long nowMs = context.nowMs().getAsLong();
+        if (nowMs < lagWarningDueMs) {
+            return false;
+        }
+        lagWarningDueMs = nowMs + WARN_EVERY_MS;
+        return true;
+    }
+
     /** Warns once, when an error has outlasted the time that metadata takes to spread. */
-    private void backOff(PartitionId id, String reason) {
+    private void backOff(PartitionId id, String reason, boolean metadataLags) {
         long beforeMs = backoffsMs.getOrDefault(id, 0L);
         long nextMs = Math.min(BACKOFF_MAX_MS, Math.max(BACKOFF_MIN_MS, 2 * beforeMs));
-        if (nextMs == BACKOFF_MAX_MS && beforeMs < BACKOFF_MAX_MS) {
+        if (nextMs == BACKOFF_MAX_MS && beforeMs < BACKOFF_MAX_MS && (!metadataLags || claimLagWarning())) {
             LOG.warn(
                     "Cannot replicate {} from broker {}; retrying: {}",
                     assigned.get(id).replica(),

@@ -17,6 +17,7 @@ import java.time.InstantSource;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.Uuid;
@@ -29,6 +30,7 @@ public final class LeaderNode implements AutoCloseable {
     public final TestCluster cluster = TestCluster.of(2);
     public final AtomicLong nowMs = new AtomicLong();
     public final AtomicLong lookups = new AtomicLong();
+    public final AtomicBoolean checkpointDue = new AtomicBoolean();
 
     private final AtomicReference<Throwable> fatal = new AtomicReference<>();
     private final PartitionLoops loops =
@@ -43,7 +45,7 @@ public final class LeaderNode implements AutoCloseable {
                 loops,
                 (topic, overrides) -> LogOptions.DEFAULT,
                 Map::of,
-                new LocalNode(1, nowMs::get, Map.of(), DirectoryEvidence.NONE));
+                new LocalNode(1, nowMs::get, Map.of(), DirectoryEvidence.NONE, checkpointDue));
         assertThat(cluster.apply(new TopicCreated(
                         "t",
                         TOPIC,

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -30,7 +31,8 @@ class PendingTruncationTest {
     @ParameterizedTest
     @CsvSource({"false, false, false", "false, true, true", "true, false, true", "true, true, true"})
     void aChangedOrRestartedLogIsReportedOnlyAfterANewStamp(boolean restarts, boolean changed, boolean waits) {
-        PendingTruncation truncation = new PendingTruncation(new LocalNode(1, () -> 0, Map.of(), evidence), () -> {});
+        PendingTruncation truncation =
+                new PendingTruncation(new LocalNode(1, () -> 0, Map.of(), evidence, new AtomicBoolean()), () -> {});
 
         truncation.applied(
                 new Pending(restarts ? Truncation.restartAt(0) : new Truncation(5, 1), 7),

@@ -12,12 +12,14 @@ import io.kagami.broker.time.Clocks;
 import io.kagami.protocol.platform.Platform;
 import java.time.InstantSource;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 
 /** What tests pass in place of the parts of a running node. */
 public final class TestNodes {
     /** Hosts every partition that has no assignment. */
-    public static final LocalNode UNREGISTERED = new LocalNode(-1, () -> 0, Map.of(), DirectoryEvidence.NONE);
+    public static final LocalNode UNREGISTERED =
+            new LocalNode(-1, () -> 0, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean());
 
     public static final TxnOptions TRANSACTIONS = new TxnOptions(new TxnTopic(50, 3), TxnLimits.DEFAULT);
 

@@ -52,6 +52,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.Stream;
@@ -177,7 +178,7 @@ final class CompactedReplicas implements AutoCloseable {
                 loops,
                 (topic, overrides) -> OPTIONS,
                 Map::of,
-                new LocalNode(id, nowMs::get, Map.of(), DirectoryEvidence.NONE));
+                new LocalNode(id, nowMs::get, Map.of(), DirectoryEvidence.NONE, new AtomicBoolean()));
         table.follow(ClusterState.EMPTY, image);
         nodes[id] = new Node(logs, loops, table, ++brokerEpochs);
     }

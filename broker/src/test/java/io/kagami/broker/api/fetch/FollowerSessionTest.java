@@ -138,6 +138,17 @@ class FollowerSessionTest {
     }
 
     @Test
+    void onlyAFetchThatMovesTheHighWatermarkRequestsACheckpoint() {
+        leader.append(0);
+        leader.checkpointDue.set(false);
+        fetchFor(2 * ActivePartitions.PARKED_MAX_MS);
+        assertThat(leader.checkpointDue).isFalse();
+
+        fetch(at(0, 1));
+        assertThat(leader.checkpointDue).isTrue();
+    }
+
+    @Test
     void aPartitionThatDidNotFitIsServedNext() {
         leader.append(3);
         leader.append(4);
