@@ -153,6 +153,7 @@ class ReplicationScenariosTest {
             assertThatExceptionOfType(RequestFailed.class).isThrownBy(this::produce);
             world.await(WAIT_MS, () -> partition().leader() != former.id(), () -> Health.describe(world));
             Node leader = world.node(partition().leader());
+            world.await(WAIT_MS, () -> leader.partitions().get("t", 0).isPresent(), () -> Health.describe(world));
             leader.partitions().replica("t", 0).orElseThrow().deleteRecords(2);
 
             links.forEach(Network.Link::restore);
