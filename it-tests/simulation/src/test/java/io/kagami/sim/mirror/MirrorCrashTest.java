@@ -155,7 +155,18 @@ class MirrorCrashTest {
         simulate(1, 3, Map.of("min.insync.replicas", "3"), world -> {
             SourceLog log = mirrored(world);
             world.setTopicConfig("t1", "min.insync.replicas", "2");
-            world.world.node(world.leader("t1", 0).id() % 3 + 1).stop().join();
+            // Below min ISR, a new coordinator could not load its state, and would accept no command.
+            int coordinator = world.auditor
+                    .image()
+                    .coordinatorShard(MirrorWorld.MIRROR)
+                    .orElseThrow()
+                    .leader();
+            int other = Stream.of(1, 2, 3)
+                    .filter(id ->
+                            id != coordinator && id != world.leader("t1", 0).id())
+                    .findFirst()
+                    .orElseThrow();
+            world.world.node(other).stop().join();
             world.operator.async(() -> world.operator.pause("t1"));
             world.await("the command", () -> world.topic("t1").desired() == Desired.PAUSED);
             for (int i = 0; i < 3; i++) {

@@ -28,7 +28,6 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
-import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.time.Duration;
@@ -147,13 +146,12 @@ class MirrorLoopTest {
         chain(size, sites -> {
             sites.subList(1, size).forEach(Site::stop);
             // Every cluster checks its source before any of them has stored its start.
-            sites.forEach(site -> site.node.metadata().hang(DiskCall::changes));
+            sites.forEach(site -> site.node.metadata().slow(1000));
             var starts = sites.stream()
                     .map(site -> site.client.process().start("start", site::start))
                     .toList();
-            sites.get(0).world.sleep(1000);
-            sites.forEach(site -> site.node.metadata().repair());
             starts.forEach(start -> ok(start.join()));
+            sites.forEach(site -> site.node.metadata().slow(0));
             sites.get(0).world.sleep(20_000);
             for (int i = 0; i < size; i++) {
                 MirrorPartitionDescription partition = sites.get(i).partition();

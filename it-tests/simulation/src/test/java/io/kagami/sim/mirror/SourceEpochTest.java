@@ -40,10 +40,13 @@ class SourceEpochTest extends PartitionScenarios {
             awaitPermanentFailure();
             Notice jump = state().error();
             assertThat(jump).matches(notice(StatusCode.EPOCH_JUMPED, "epoch", source.epoch));
+            assertThat(copy().end()).isEqualTo(end);
             world.crash(true);
             awaitPermanentFailure();
             assertThat(state().error()).as("after a restart").isEqualTo(jump);
-            assertThat(copy().end()).isEqualTo(end);
+            assertThat(copy().end())
+                    .as("a power cut may lose unflushed records")
+                    .isLessThanOrEqualTo(end);
             ok(world.operator.recover("t0"));
             world.awaitEqual();
             assertThat(leaderEpoch()).isEqualTo(source.epoch + EpochFence.HEADROOM);
