@@ -112,13 +112,16 @@ record MirrorResult(
 
     /** Replaces the notes of a failover when there are too many, because the first few could omit the largest loss. */
     private Optional<List<String>> losses(List<TopicResult> done) {
+        if (everyTopic || done.stream().anyMatch(topic -> topic.loss() == null)) {
+            return Optional.empty();
+        }
         TopicNotes notes = new TopicNotes();
         Map<String, FailoverLoss> losses = new LinkedHashMap<>();
         done.forEach(topic -> {
             notes.add(topic.topic(), topic.errorMessage());
             losses.put(topic.topic(), topic.loss());
         });
-        if (everyTopic || !notes.isTruncated() || losses.containsValue(null)) {
+        if (!notes.isTruncated()) {
             return Optional.empty();
         }
         String details =

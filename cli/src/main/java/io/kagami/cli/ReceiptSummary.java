@@ -34,6 +34,11 @@ final class ReceiptSummary {
                     .map(each -> each.get("remark").toString())
                     .distinct()
                     .forEach(remark -> notes.add(topic, remark));
+            if (partitions.stream()
+                    .anyMatch(
+                            each -> each.get("leftOut") instanceof Map<?, ?> range && range.get("endOffset") != null)) {
+                notes.add(topic, "the start position left out earlier offsets, which are not counted");
+            }
             times.accept(number(receipt, "stoppedAtMs"));
             if (receipt.get("offsetsAgeMs") instanceof Long ageMs) {
                 ages.accept(ageMs);
@@ -59,14 +64,12 @@ final class ReceiptSummary {
     }
 
     private static FailoverLoss loss(Map<?, ?> receipt, Map<?, ?> partition) {
-        boolean drained = Boolean.TRUE.equals(receipt.get("drained"));
-        long records = number(partition, "recordsBehind");
-        boolean current = drained || number(partition, "sourceEndAgeMs") <= FailoverLoss.CURRENT_MS;
-        return new FailoverLoss(
+        return FailoverLoss.ofReceipt(
                 number(receipt, "stoppedAtMs"),
-                drained,
-                Math.max(0, records),
-                records >= 0 && current && !Boolean.TRUE.equals(partition.get("sourceSilent")),
+                Boolean.TRUE.equals(receipt.get("drained")),
+                number(partition, "recordsBehind"),
+                Boolean.TRUE.equals(partition.get("sourceSilent")),
+                number(partition, "sourceEndAgeMs"),
                 number(partition, "msBehind"),
                 LedgerRows.objects(partition.get("aborted")).size());
     }

@@ -14,7 +14,7 @@ public final class LossTable {
 
     /** An unknown loss may be the largest, but a known one can be acted on. */
     private static final Comparator<FailoverLoss> WORST_FIRST = Comparator.comparingLong(FailoverLoss::records)
-            .thenComparing(loss -> !loss.exact() && loss.windowMs() < 0)
+            .thenComparing(LossTable::isUnbounded)
             .thenComparingInt(FailoverLoss::aborted)
             .thenComparing(loss -> !loss.exact())
             .thenComparingLong(FailoverLoss::windowMs)
@@ -39,15 +39,22 @@ public final class LossTable {
             lines.add("... and " + Numbers.of(byTopic.size() - TOPICS_MAX, "more topic") + "; --json lists all");
         }
         if (!byTopic.values().stream().allMatch(FailoverLoss::exact)) {
-            lines.add("A + means that the source may have had more records.");
+            lines.add("A + or ? means that the source may have had more records.");
+        }
+        if (byTopic.values().stream().anyMatch(loss -> loss.aborted() > 0)) {
+            lines.add("ABORTED counts a transaction once in each of its partitions.");
         }
         return lines;
+    }
+
+    private static boolean isUnbounded(FailoverLoss loss) {
+        return !loss.exact() && loss.windowMs() < 0;
     }
 
     private static void addRow(Table table, String name, FailoverLoss loss) {
         table.row(
                 name,
-                loss.records() + (loss.exact() ? "" : "+"),
+                loss.records() == 0 && isUnbounded(loss) ? Numbers.UNKNOWN : loss.records() + (loss.exact() ? "" : "+"),
                 loss.windowMs() < 0 ? Numbers.UNKNOWN : String.valueOf((loss.windowMs() + 999) / 1000),
                 loss.aborted());
     }

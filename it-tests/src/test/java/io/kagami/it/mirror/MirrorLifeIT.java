@@ -25,7 +25,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
@@ -471,23 +470,13 @@ class MirrorLifeIT extends OnScriptedSource {
         operator.becomes(mirror, secret.name, 0, p -> isMirroring(p) && p.destinationOffset() == 5);
     }
 
+    /** Request sizes follow the measured rate, so the use of the link is asserted in simulated time, by LongLinkTest. */
     @Test
-    void m16_overALongWayEveryRoundTripCarriesAsMuchAsItMay() {
+    void m16_aBacklogCrossesALongLinkWithoutRetries() {
         source.away(200);
         // With the default request timeout, so that a busy machine repeats no fetch.
         operator.create(mirror, source.bootstrap(), "topics.include=" + topic.name);
         Eventually.mirrored(SOON, source.bootstrap(), kagami.bootstrap(), List.of(topic.name));
-        AtomicInteger withRecords = new AtomicInteger();
-        source.lie((node, api, request, honest) -> {
-            if (honest instanceof FetchResponseData data
-                    && data.responses().stream()
-                            .flatMap(each -> each.partitions().stream())
-                            .anyMatch(each ->
-                                    each.records() != null && each.records().sizeInBytes() > 0)) {
-                withRecords.incrementAndGet();
-            }
-            return honest;
-        });
         byte[] value = new byte[100_000];
         source.change(() -> {
             for (int i = 0; i < 50; i++) {
@@ -495,8 +484,6 @@ class MirrorLifeIT extends OnScriptedSource {
             }
         });
         Eventually.mirrored(SOON, source.bootstrap(), kagami.bootstrap(), List.of(topic.name));
-        // 10 MB, of which an answer may have 1 MiB for each of two partitions
-        assertThat(withRecords.get()).isBetween(1, 10);
         assertThat(described(0).state()).isEqualTo("MIRRORING");
         assertThat(described(0).retryAttempt()).isZero();
     }

@@ -304,13 +304,10 @@ public final class Segment {
     void note(long batchBase, long batchLast, long maxTimestamp, int position, int bytes) throws IOException {
         noteTime(batchBase, batchLast, maxTimestamp, position);
         if (bytesSinceEntry > settings.indexIntervalBytes()) {
-            files.requireLease();
-            try {
+            files.withLease(() -> {
                 offsets.append(batchLast, position);
                 times.appendIfLater(latestMs, latestLast);
-            } finally {
-                release();
-            }
+            });
             bytesSinceEntry = 0;
         }
         bytesSinceEntry = (int) Math.min(Integer.MAX_VALUE, (long) bytesSinceEntry + bytes);
@@ -346,22 +343,12 @@ public final class Segment {
     }
 
     public void appendAborted(Aborted entry) throws IOException {
-        files.requireLease();
-        try {
-            aborted.append(entry);
-        } finally {
-            release();
-        }
+        files.withLease(() -> aborted.append(entry));
     }
 
     /** See {@link AbortedTxnIndex#replaceWith}. */
     public void replaceAborted(List<Aborted> entries) throws IOException {
-        files.requireLease();
-        try {
-            aborted.replaceWith(entries);
-        } finally {
-            release();
-        }
+        files.withLease(() -> aborted.replaceWith(entries));
     }
 
     private void noteTime(long batchBase, long batchLast, long maxTimestamp, int position) {
@@ -389,16 +376,13 @@ public final class Segment {
 
     /** Ends the segment, or closes it with the log: the time index gets its last entry, unused index space is given back. */
     public void seal() throws IOException {
-        files.requireLease();
-        try {
+        files.withLease(() -> {
             if (latestMs >= 0 && times.free() > 0) {
                 times.appendIfLater(latestMs, latestLast);
             }
             offsets.trim();
             times.trim();
-        } finally {
-            release();
-        }
+        });
     }
 
     /** Does nothing if the segment is gone. Any thread. */
@@ -416,8 +400,7 @@ public final class Segment {
      * of this object find less from now on.
      */
     public void cutTo(int bytes) throws IOException {
-        files.requireLease();
-        try {
+        files.withLease(() -> {
             if (files.wasEvictedUnflushed()) {
                 files.force();
             }
@@ -425,9 +408,7 @@ public final class Segment {
             size = bytes;
             log().truncate(bytes);
             log().force();
-        } finally {
-            release();
-        }
+        });
         deleteIndexes(disk, directory, baseOffset);
     }
 

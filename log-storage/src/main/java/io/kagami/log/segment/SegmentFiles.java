@@ -108,6 +108,19 @@ final class SegmentFiles implements FileCache.Entry {
         }
     }
 
+    interface Action {
+        void run() throws IOException;
+    }
+
+    void withLease(Action action) throws IOException {
+        requireLease();
+        try {
+            action.run();
+        } finally {
+            release();
+        }
+    }
+
     boolean retainIfOpen() {
         for (int now = leases.get(); now != CLOSED; now = leases.get()) {
             if (leases.compareAndSet(now, now + 1)) {

@@ -12,13 +12,12 @@ public final class FailoverLosses {
 
     public static FailoverLoss of(Receipt receipt) {
         return receipt.partitions().stream()
-                .map(part -> new FailoverLoss(
+                .map(part -> FailoverLoss.ofReceipt(
                         receipt.stoppedAtMs(),
                         receipt.drained(),
-                        Math.max(0, part.recordsBehind()),
-                        part.recordsBehind() >= 0
-                                && !part.sourceSilent()
-                                && (receipt.drained() || part.sourceEndAgeMs() <= FailoverLoss.CURRENT_MS),
+                        part.recordsBehind(),
+                        part.sourceSilent(),
+                        part.sourceEndAgeMs(),
                         part.msBehind(),
                         part.aborted().size()))
                 .reduce(FailoverLoss::plus)

@@ -15,6 +15,23 @@ public record FailoverLoss(long stoppedAtMs, boolean drained, long records, bool
     /** An older end offset may hide records of a source that hangs, or of a paused topic. */
     public static final long CURRENT_MS = 10_000;
 
+    /**
+     * The loss of one partition, from the fields of its receipt.
+     *
+     * @param recordsBehind -1 if unknown
+     */
+    public static FailoverLoss ofReceipt(
+            long stoppedAtMs,
+            boolean drained,
+            long recordsBehind,
+            boolean sourceSilent,
+            long sourceEndAgeMs,
+            long msBehind,
+            int aborted) {
+        boolean exact = recordsBehind >= 0 && !sourceSilent && (drained || sourceEndAgeMs <= CURRENT_MS);
+        return new FailoverLoss(stoppedAtMs, drained, Math.max(0, recordsBehind), exact, msBehind, aborted);
+    }
+
     /** The loss of both partitions or topics together. */
     public FailoverLoss plus(FailoverLoss other) {
         return new FailoverLoss(

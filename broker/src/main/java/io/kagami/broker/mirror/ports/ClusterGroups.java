@@ -3,6 +3,7 @@ package io.kagami.broker.mirror.ports;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CoordinatorGroups;
 import io.kagami.broker.coordinator.OffsetsTopic;
+import io.kagami.broker.coordinator.SharedCall;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.mirror.shard.ShardBatcher;
 import io.kagami.broker.mirror.shard.ShardRouter;

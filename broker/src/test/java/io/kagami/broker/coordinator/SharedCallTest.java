@@ -1,4 +1,4 @@
-package io.kagami.broker.mirror.ports;
+package io.kagami.broker.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,4 +1,4 @@
-package io.kagami.broker.mirror.ports;
+package io.kagami.broker.coordinator;
 
 import io.kagami.mirror.Stages;
 import java.util.HashSet;
@@ -10,18 +10,18 @@ import java.util.function.Function;
 /**
  * Makes one call at a time; the requests that arrive during it share the next. Each request is thus served by a call that began after it. Thread-safe.
  */
-final class SharedCall<K, R> {
+public final class SharedCall<K, R> {
     private record Round<K, R>(Set<K> keys, CompletableFuture<R> result) {}
 
     private final Function<Set<K>, CompletionStage<R>> call;
     private Round<K, R> waiting;
     private boolean running;
 
-    SharedCall(Function<Set<K>, CompletionStage<R>> call) {
+    public SharedCall(Function<Set<K>, CompletionStage<R>> call) {
         this.call = call;
     }
 
-    CompletionStage<R> request(K key) {
+    public CompletionStage<R> request(K key) {
         CompletionStage<R> result = enqueue(key);
         next();
         return result;
