@@ -56,6 +56,11 @@ public interface PartitionLog {
                 : Optional.of(appendMirrored(batches));
     }
 
+    /** As {@link #appendMirroredUpTo}, for batches that are not read soon. They may bypass the page cache. */
+    default Optional<Appended> appendBacklog(int leaderEpoch, ByteBuffer batches) {
+        return appendMirroredUpTo(leaderEpoch, batches);
+    }
+
     /**
      * As {@link #appendMirroredUpTo}, for batches from the partition's leader. This log then lacks what compaction has removed there.
      *

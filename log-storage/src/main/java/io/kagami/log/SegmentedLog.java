@@ -204,6 +204,15 @@ final class SegmentedLog implements PartitionLog {
 
     @Override
     public Optional<Appended> appendMirroredUpTo(int leaderEpoch, ByteBuffer batches) {
+        return appendCopy(leaderEpoch, batches, true);
+    }
+
+    @Override
+    public Optional<Appended> appendBacklog(int leaderEpoch, ByteBuffer batches) {
+        return appendCopy(leaderEpoch, batches, false);
+    }
+
+    private Optional<Appended> appendCopy(int leaderEpoch, ByteBuffer batches, boolean cached) {
         requireOnline();
         long maxTimestampMs = 0;
         long next = endOffset;
@@ -224,7 +233,7 @@ final class SegmentedLog implements PartitionLog {
         long baseOffset = batches.hasRemaining() ? BatchHeader.baseOffset(batches, batches.position()) : endOffset;
         return Optional.of(
                 fitsActiveSegment(batches.remaining(), next - 1, maxTimestampMs)
-                        ? writeWithoutRoll(batches, baseOffset)
+                        ? writeWithoutRoll(batches, baseOffset, cached)
                         : write(batches, baseOffset));
     }
 
@@ -254,10 +263,10 @@ final class SegmentedLog implements PartitionLog {
                 && active.ageMs(maxTimestampMs, clock.millis()) <= options.rollMs(active.baseOffset());
     }
 
-    private Appended writeWithoutRoll(ByteBuffer batches, long baseOffset) {
+    private Appended writeWithoutRoll(ByteBuffer batches, long baseOffset, boolean cached) {
         int bytes = batches.remaining();
         try {
-            writeRun(batches, batches.position(), batches.limit());
+            writeRun(batches, batches.position(), batches.limit(), cached);
         } catch (IOException | InternalError e) {
             throw goOffline(Fence.APPEND, e);
         }
@@ -305,7 +314,7 @@ final class SegmentedLog implements PartitionLog {
                 long last = BatchHeader.lastOffset(batches, at);
                 boolean full = chain.isFullFor(at - runStart, entries, size, last, nowMs, options);
                 if (full || chain.isDue(BatchHeader.maxTimestamp(batches, at), nowMs, options)) {
-                    writeRun(batches, runStart, at);
+                    writeRun(batches, runStart, at, true);
                     chain.rollFor(batches, at, endOffset, nowMs);
                     snapshots.take(endOffset, producers);
                     active = chain.active();
@@ -320,7 +329,7 @@ final class SegmentedLog implements PartitionLog {
                 since += size;
                 at += size;
             }
-            writeRun(batches, runStart, limit);
+            writeRun(batches, runStart, limit, true);
         } catch (IOException | InternalError e) {
             throw goOffline(Fence.APPEND, e);
         }
@@ -329,12 +338,12 @@ final class SegmentedLog implements PartitionLog {
         return new Appended(baseOffset, endOffset, limit - start);
     }
 
-    private void writeRun(ByteBuffer batches, int from, int to) throws IOException {
+    private void writeRun(ByteBuffer batches, int from, int to, boolean cached) throws IOException {
         if (from == to) {
             return;
         }
         Segment active = chain.active();
-        active.write(batches.duplicate().position(from).limit(to));
+        active.write(batches.duplicate().position(from).limit(to), cached);
         int position = active.size();
         for (int at = from; at < to; ) {
             int size = BatchHeader.sizeInBytes(batches, at);

@@ -19,6 +19,9 @@ import org.apache.kafka.common.errors.KafkaStorageException;
  * serves all partitions of a broker; the appends run on their loops.
  */
 final class SpaceGate {
+    /** By default, only a catch-up fetches so much of one partition. */
+    private static final int BACKLOG_BYTES_MIN = 2 << 20;
+
     /** How long after a disk was full the records of mirror topics can still be deleted, so that a command for many partitions can finish. */
     private static final long DELETION_GRACE_MS = 600_000;
 
@@ -89,8 +92,14 @@ final class SpaceGate {
     /** As {@link PartitionLog#appendMirroredUpTo}, for the bytes that were claimed. */
     Optional<Appended> appendMirrored(Replica replica, PartitionLog log, ByteBuffer batches, int bytes) {
         ByteBuffer claimed = batches.slice(batches.position(), bytes);
-        Optional<Appended> appended =
-                write(log.space(), bytes, () -> log.appendMirroredUpTo(replica.leaderEpoch(), claimed));
+        // Followers would have to read the batches back from the disk.
+        boolean uncached =
+                bytes >= BACKLOG_BYTES_MIN && replica.role().image().replicas().size() == 1;
+        int epoch = replica.leaderEpoch();
+        Optional<Appended> appended = write(
+                log.space(),
+                bytes,
+                () -> uncached ? log.appendBacklog(epoch, claimed) : log.appendMirroredUpTo(epoch, claimed));
         long copiesBytes = (long) bytes * followers(replica);
         if (appended.isPresent() && copiesBytes > 0) {
             unreplicatedBytes.addAndGet(copiesBytes);

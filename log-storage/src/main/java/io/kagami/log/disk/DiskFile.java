@@ -24,6 +24,11 @@ public interface DiskFile extends Closeable {
     /** Writes all bytes between position and limit at a byte position of the file, or throws. */
     void write(ByteBuffer source, long position) throws IOException;
 
+    /** As {@link #write}, at the end of a segment file, for bytes that are not read soon. They may bypass the page cache. */
+    default void writeUncached(ByteBuffer source, long position) throws IOException {
+        write(source, position);
+    }
+
     /** Cuts the file to a size; never extends it. */
     void truncate(long size) throws IOException;
 

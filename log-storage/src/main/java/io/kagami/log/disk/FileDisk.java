@@ -11,7 +11,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -31,6 +32,7 @@ public final class FileDisk implements Disk {
     private final FileBudget budget;
     private final long segmentsMax;
     private final Function<Path, DiskSpace> spaces;
+    private final Map<Path, DirectWrites> directWrites = new ConcurrentHashMap<>();
 
     public FileDisk() {
         this(filesMax());
@@ -98,7 +100,7 @@ public final class FileDisk implements Disk {
         FileChannel channel =
                 FileChannel.open(file, StandardOpenOption.READ, StandardOpenOption.WRITE, StandardOpenOption.CREATE);
         budget.openFiles.incrementAndGet();
-        return new OpenFile(file, channel, budget.openFiles);
+        return new OpenFile(file, channel, this);
     }
 
     @Override
@@ -166,7 +168,18 @@ public final class FileDisk implements Disk {
         return Files.readAllBytes(file);
     }
 
-    private record OpenFile(Path path, FileChannel channel, AtomicInteger open) implements DiskFile {
+    private DirectWrites directWrites(Path logDirectory) {
+        if (!directWrites.containsKey(logDirectory)) {
+            // The check may hang on its disk, so it runs outside the map's lock.
+            directWrites.putIfAbsent(
+                    logDirectory,
+                    new DirectWrites(
+                            DirectWrites.isSupported(logDirectory), threads().nanoTime()));
+        }
+        return directWrites.get(logDirectory);
+    }
+
+    private record OpenFile(Path path, FileChannel channel, FileDisk disk) implements DiskFile {
         @Override
         public long size() throws IOException {
             return channel.size();
@@ -191,6 +204,11 @@ public final class FileDisk implements Disk {
         }
 
         @Override
+        public void writeUncached(ByteBuffer source, long position) throws IOException {
+            disk.directWrites(path.getParent().getParent()).append(this, source, position);
+        }
+
+        @Override
         public void truncate(long size) throws IOException {
             channel.truncate(size);
         }
@@ -203,7 +221,7 @@ public final class FileDisk implements Disk {
         @Override
         public void close() throws IOException {
             if (channel.isOpen()) {
-                open.decrementAndGet();
+                disk.budget.openFiles.decrementAndGet();
             }
             channel.close();
         }

@@ -140,6 +140,11 @@ public final class WatchedDisk implements Disk {
         }
 
         @Override
+        public void writeUncached(ByteBuffer source, long position) throws IOException {
+            run("write", path(), () -> file.writeUncached(source, position));
+        }
+
+        @Override
         public void truncate(long size) throws IOException {
             run("truncation", path(), () -> file.truncate(size));
         }

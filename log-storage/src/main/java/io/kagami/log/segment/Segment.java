@@ -280,8 +280,13 @@ public final class Segment {
 
     /** Writes whole batches behind the others. They count once {@link #learn} and {@link #publish} have been called for them. */
     public void write(ByteBuffer batches) throws IOException {
+        write(batches, true);
+    }
+
+    /** @param cached false if the bytes may bypass the page cache */
+    public void write(ByteBuffer batches, boolean cached) throws IOException {
         try {
-            files.write(batches, size);
+            files.write(batches, size, cached);
         } catch (IOException e) {
             throw new IOException(
                     "cannot write " + batches.remaining() + " bytes at " + size + " of " + path() + ": "

@@ -173,11 +173,15 @@ final class SegmentFiles implements FileCache.Entry {
         }
     }
 
-    void write(ByteBuffer batches, int position) throws IOException {
+    void write(ByteBuffer batches, int position, boolean cached) throws IOException {
         int end = position + batches.remaining();
         requireLease();
         try {
-            log.write(batches, position);
+            if (cached) {
+                log.write(batches, position);
+            } else {
+                log.writeUncached(batches, position);
+            }
             writtenBytes = end;
         } finally {
             release();

@@ -1,0 +1,137 @@
+package io.kagami.log.disk;
+
+import com.sun.nio.file.ExtendedOpenOption;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.FileStore;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Appends to the files of one log directory with direct I/O, where that is possible and fast. The partial blocks at both ends go through the page
+ * cache, and the three parts are written in order, so a killed process leaves a prefix. Durability still requires an fsync. Thread-safe.
+ */
+final class DirectWrites {
+    private static final Logger LOG = LoggerFactory.getLogger(DirectWrites.class);
+
+    /** These keep the page cache coherent with direct writes. */
+    private static final Set<String> FILE_SYSTEMS = Set.of("ext4", "xfs");
+
+    private static final int BLOCK_BYTES = 4096;
+    private static final int BUFFER_BYTES = 4 << 20;
+
+    /** Bounds the buffers. Further writers wait, because the write-back of cached data would stall the direct writes. */
+    private static final int WRITERS_MAX = 2;
+
+    /** A direct write blocks its partition loop, so a disk that needs more than {@link #SAMPLE_NANOS_MAX} for this is left to the page cache for a while. */
+    private static final int SAMPLE_BYTES = 256 << 20;
+
+    private static final long SAMPLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
+
+    static final long SUSPENSION_NANOS = TimeUnit.MINUTES.toNanos(1);
+
+    private final LongSupplier nanoTime;
+    private final boolean supported;
+    private final Semaphore writers = new Semaphore(WRITERS_MAX);
+    private final Queue<ByteBuffer> buffers = new ConcurrentLinkedQueue<>();
+    private volatile long resumeNanos;
+    private long sampleBytes;
+    private long sampleNanos;
+
+    DirectWrites(boolean supported, LongSupplier nanoTime) {
+        this.supported = supported;
+        this.nanoTime = nanoTime;
+        this.resumeNanos = nanoTime.getAsLong();
+    }
+
+    static boolean isSupported(Path directory) {
+        try {
+            FileStore store = Files.getFileStore(directory);
+            return FILE_SYSTEMS.contains(store.type()) && BLOCK_BYTES % store.getBlockSize() == 0;
+        } catch (IOException | UnsupportedOperationException e) {
+            LOG.debug("No direct I/O in {}, whose file system is unknown", directory, e);
+            return false;
+        }
+    }
+
+    /** As {@link DiskFile#write}, at the end of the file. */
+    void append(DiskFile file, ByteBuffer source, long position) throws IOException {
+        int bytes = source.remaining();
+        int done = 0;
+        int head = Math.floorMod(-position, BLOCK_BYTES);
+        int blocks = (bytes - head) / BLOCK_BYTES;
+        if (supported && blocks > 0 && nanoTime.getAsLong() - resumeNanos >= 0) {
+            writers.acquireUninterruptibly();
+            try {
+                file.write(source.slice(source.position(), head), position);
+                done = head
+                        + writeBlocks(
+                                file.path(),
+                                source.slice(source.position() + head, blocks * BLOCK_BYTES),
+                                position + head);
+            } finally {
+                writers.release();
+            }
+        }
+        file.write(source.slice(source.position() + done, bytes - done), position + done);
+    }
+
+    /** Returns the number of leading bytes that were written. */
+    private int writeBlocks(Path file, ByteBuffer blocks, long position) throws IOException {
+        FileChannel channel;
+        try {
+            channel = FileChannel.open(file, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT);
+        } catch (IOException | UnsupportedOperationException e) {
+            LOG.debug("{} cannot be opened for direct I/O", file, e);
+            return 0;
+        }
+        try (channel) {
+            // If the directory was replaced, the name belongs to another file.
+            return channel.size() == position ? copy(blocks, channel, position) : 0;
+        }
+    }
+
+    private int copy(ByteBuffer blocks, FileChannel channel, long position) throws IOException {
+        ByteBuffer buffer = buffers.poll();
+        if (buffer == null) {
+            buffer = ByteBuffer.allocateDirect(BUFFER_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
+        }
+        long beganNanos = nanoTime.getAsLong();
+        int done = 0;
+        try {
+            // After a short write, the buffered write of the rest reports the cause.
+            do {
+                buffer.clear().put(blocks.slice(done, Math.min(BUFFER_BYTES, blocks.limit() - done)));
+                done += channel.write(buffer.flip(), position + done);
+            } while (done < blocks.limit() && !buffer.hasRemaining());
+        } finally {
+            buffers.add(buffer);
+        }
+        onWritten(done, beganNanos, nanoTime.getAsLong());
+        return done;
+    }
+
+    private synchronized void onWritten(int bytes, long beganNanos, long nowNanos) {
+        sampleBytes += bytes;
+        sampleNanos += nowNanos - beganNanos;
+        boolean slow = sampleNanos > SAMPLE_NANOS_MAX;
+        if (slow) {
+
+            resumeNanos = nowNanos + SUSPENSION_NANOS;
+        }
+        if (slow || sampleBytes >= SAMPLE_BYTES) {
+            sampleBytes = 0;
+            sampleNanos = 0;
+        }
+    }
+}
