@@ -1,17 +1,21 @@
 package io.kagami.sim.mirror;
 
+import static io.kagami.sim.mirror.MirrorWorld.MIRROR;
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.Permit;
+import io.kagami.sim.world.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.junit.jupiter.api.Test;
 
-/** What a coordinator requests from the source. */
+/** What a coordinator requests for many topics, and how it treats a leader that responds slowly. */
 class CoordinatorLoadTest {
     private static void mirror(MirrorWorld world, int topics) {
         for (int i = 0; i < topics; i++) {
@@ -69,6 +73,45 @@ class CoordinatorLoadTest {
                     .isEqualTo(first);
             assertThat(requests).isEmpty();
             assertThat(world.operator.receipts()).hasSize(3);
+        });
+    }
+
+    /** Delays all that a leader sends to the coordinator, and returns the coordinator. */
+    private static Node slowDownLeader(MirrorWorld world, int delayMs) {
+        Node coordinator = world.world.node(
+                world.auditor.image().coordinatorShard(MIRROR).orElseThrow().leader());
+        Node slow = Stream.of("t0", "t1", "t2")
+                .map(topic -> world.leader(topic, 0))
+                .filter(node -> node != coordinator)
+                .findFirst()
+                .orElseThrow();
+        world.world
+                .network()
+                .link(slow.machine().address(), coordinator.machine().address())
+                .delay(delayMs, 0);
+        return coordinator;
+    }
+
+    /** The statuses take two round trips, so the first attempt times out. */
+    @Test
+    void aStopNeedsNoForceForALeaderThatRespondsSlowly() {
+        simulate(1, 3, Map.of("default.replication.factor", "1"), world -> {
+            mirror(world, 3);
+            world.operator.via(
+                    slowDownLeader(world, 1_600),
+                    () -> assertThat(ok(world.operator.stop("all")).topics()).hasSize(3));
+        });
+    }
+
+    @Test
+    void aForcedStopFinishesAlthoughEveryStatusRequestTimesOut() {
+        simulate(1, 3, Map.of("default.replication.factor", "1"), world -> {
+            mirror(world, 3);
+            world.operator.via(slowDownLeader(world, 3_100), () -> {
+                world.operator.stop("all", Permit.FORCE);
+                world.await(
+                        "all receipts", 120_000, () -> world.operator.receipts().size() == 3);
+            });
         });
     }
 }
