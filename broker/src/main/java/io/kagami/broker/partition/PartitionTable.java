@@ -595,7 +595,7 @@ public final class PartitionTable implements Partitions {
         List<Cleanable> all = new ArrayList<>();
         for (LocalPartition each : byName.values()) {
             PartitionLog log = each.log();
-            if (log != null && !log.offline() && each.mode() != Mode.OFFLINE) {
+            if (log != null && log.options().compaction().enabled() && !log.offline() && each.mode() != Mode.OFFLINE) {
                 all.add(new Cleanable(
                         each.toString(),
                         log,

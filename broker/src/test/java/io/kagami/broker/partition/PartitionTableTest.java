@@ -148,12 +148,16 @@ class PartitionTableTest {
 
     @Test
     void aMirrorTopicIsCleanedOnlyWithTheLimitsThatItsMirrorAllowed() throws Exception {
-        LogOptions week = TopicConfigs.logOptions(Map.of(), Map.of());
+        LogOptions week = TopicConfigs.logOptions(Map.of("cleanup.policy", "compact,delete"), Map.of());
         table = new PartitionTable(logs, loops, (topic, overrides) -> week, Map::of, TestNodes.UNREGISTERED);
         apply(image.with(topic(ID, "m", Desired.MIRRORING, 0)));
         get(partition(0).appendMirrored(0, batch(0, 0)));
         assertCleanedUpTo(0);
-        table.cleaning().allow(ID, TopicConfigs.logOptions(Map.of("retention.ms", "-1"), Map.of()));
+        table.cleaning()
+                .allow(
+                        ID,
+                        TopicConfigs.logOptions(
+                                Map.of("cleanup.policy", "compact,delete", "retention.ms", "-1"), Map.of()));
         assertCleanedUpTo(0);
         table.cleaning().allow(ID, week);
         table.cleaning().suspend(ID);

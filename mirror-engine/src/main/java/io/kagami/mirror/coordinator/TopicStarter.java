@@ -39,8 +39,11 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Resolves the names and patterns of a start, and creates each topic or checks the existing one. Used on the mirror's loop only. */
 final class TopicStarter {
-    /** Enough topics to amortize metadata writes and directory fsyncs. */
-    private static final int TOPICS_AT_ONCE = 128;
+    /** Enough to amortize the rounds of state writes and fetches. Later metadata waits while a node creates their logs. */
+    private static final int PARTITIONS_AT_ONCE = 2_000;
+
+    private static final int LARGE_START_TOPICS = 128;
+
     /** The first batch of a large start is small, so that mirroring begins while the configs of the other topics are read. */
     private static final int TOPICS_FIRST = 16;
 
@@ -290,7 +293,7 @@ final class TopicStarter {
             done.accept(List.of());
             return;
         }
-        if (names.size() > TOPICS_AT_ONCE) {
+        if (names.size() > LARGE_START_TOPICS) {
             List<String> rest = names.subList(TOPICS_FIRST, names.size());
             startBatch(
                     names.subList(0, TOPICS_FIRST),
@@ -309,7 +312,7 @@ final class TopicStarter {
         overrides.read(names, byTopic -> new Batch(names, start, byTopic, done).more());
     }
 
-    /** Starts at most {@link #TOPICS_AT_ONCE} topics concurrently. */
+    /** Starts about {@link #PARTITIONS_AT_ONCE} partitions concurrently. */
     private final class Batch {
         private final Deque<String> left;
         private final Start start;
@@ -317,7 +320,7 @@ final class TopicStarter {
         private final Consumer<List<TopicResult>> done;
         private final List<TopicResult> results = new ArrayList<>();
         private final int all;
-        private int running;
+        private int runningPartitions;
 
         Batch(
                 List<String> names,
@@ -333,13 +336,13 @@ final class TopicStarter {
 
         void more() {
 
-            // Each metadata change costs a pass over the mirror's partitions, so the window is refilled in large steps.
-            if (running > TOPICS_AT_ONCE / 2) {
+            // Refilled in large steps, so that the records of many topics are published together.
+            if (runningPartitions > PARTITIONS_AT_ONCE / 4) {
                 return;
             }
-            while (running < TOPICS_AT_ONCE && !left.isEmpty()) {
-                running++;
+            while (runningPartitions < PARTITIONS_AT_ONCE && !left.isEmpty()) {
                 String name = left.poll();
+                runningPartitions += partitions(name);
                 mirror.executor()
                         .post(() -> startOne(
                                 start.metadata().topics().get(name),
@@ -347,6 +350,10 @@ final class TopicStarter {
                                 start,
                                 this::finished));
             }
+        }
+
+        private int partitions(String topic) {
+            return Math.max(1, start.metadata().topics().get(topic).partitions().size());
         }
 
         private void finished(TopicResult result) {
@@ -362,7 +369,7 @@ final class TopicStarter {
                     result.errorCode() != 0 || notes.isEmpty()
                             ? result
                             : new TopicResult(result.topic(), (short) 0, notes, result.causes()));
-            running--;
+            runningPartitions -= partitions(result.topic());
             start.observer().onTopicDone(results.get(results.size() - 1));
             if (results.size() == all) {
                 done.accept(results);

@@ -47,13 +47,18 @@ public final class TopicOverrides {
         configs.read(topics, found -> {
             DestinationConfigs blank = mirror.destinationConfigs(Map.of());
             Map<String, Initial> byTopic = new HashMap<>();
+            Map<EffectiveConfigs, List<Change>> changes = new HashMap<>();
             for (String topic : topics) {
                 EffectiveConfigs source = found.configs().get(topic);
                 byTopic.put(
                         topic,
                         source == null
                                 ? new Initial(RetentionRules.placeholders(blank), unreadWarning(topic))
-                                : new Initial(usable(topic, blank.changes(source, true)), null));
+                                : new Initial(
+                                        usable(
+                                                topic,
+                                                changes.computeIfAbsent(source, alike -> blank.changes(alike, true))),
+                                        null));
             }
             done.accept(byTopic);
         });

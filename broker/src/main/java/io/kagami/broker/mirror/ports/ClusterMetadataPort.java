@@ -23,6 +23,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.log.LogOptions;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
@@ -31,6 +32,7 @@ import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalCluster.TopicDelta;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.MirrorError;
 import java.util.ArrayList;
@@ -57,6 +59,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     private final CleaningGate cleaning;
     private final LocalAcls acls;
     private final Supplier<FullDisks> fullDisks;
+
+    /** Consecutive topics of a sync usually have equal configs. */
+    private volatile Parsed lastCleaning;
+
+    private record Parsed(Map<String, String> configs, LogOptions options) {}
 
     /**
      * @param topicDefaults the topic config defaults that the broker's configuration sets
@@ -322,7 +329,12 @@ public final class ClusterMetadataPort implements LocalCluster {
 
     @Override
     public void allowCleaning(String topic, Map<String, String> configs) {
-        topic(topic).ifPresent(local -> cleaning.allow(local.topicId(), TopicConfigs.logOptions(configs, Map.of())));
+        Parsed last = lastCleaning;
+        Parsed parsed = last != null && last.configs().equals(configs)
+                ? last
+                : new Parsed(configs, TopicConfigs.logOptions(configs, Map.of()));
+        lastCleaning = parsed;
+        topic(topic).ifPresent(local -> cleaning.allow(local.topicId(), parsed.options()));
     }
 
     @Override
