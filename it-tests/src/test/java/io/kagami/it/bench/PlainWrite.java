@@ -1,31 +1,55 @@
 package io.kagami.it.bench;
 
+import com.sun.nio.file.ExtendedOpenOption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 
-/** The limit that the page cache and the disk set for a copy: one thread appends to a new file and, like the brokers, does not fsync. */
+/** The limit that the page cache and the disk set for a copy: one thread appends to a new file and, like the brokers, does not fsync. The faster of a buffered and a direct write counts. */
 final class PlainWrite {
-    private static final int WRITE_BYTES = 1 << 20;
+    private static final int WRITE_BYTES = 4 << 20;
+    private static final int ALIGNMENT_BYTES = 64 << 10;
 
     private PlainWrite() {}
 
     static Map<String, Double> measure(Path dir, long bytes) throws IOException {
+        Map<String, Double> figures = new LinkedHashMap<>();
+        if (Set.of("ext4", "xfs").contains(Files.getFileStore(dir.getParent()).type())) {
+            figures.put("direct MB/s", rate(dir, bytes, ExtendedOpenOption.DIRECT));
+            Machine.settle();
+        }
+        figures.put("buffered MB/s", rate(dir, bytes));
+        figures.put("log MB/s", Collections.max(figures.values()));
+        return figures;
+    }
+
+    private static double rate(Path dir, long bytes, OpenOption... extra) throws IOException {
         byte[] content = new byte[WRITE_BYTES];
         new Random(1).nextBytes(content);
-        ByteBuffer buffer = ByteBuffer.allocateDirect(WRITE_BYTES).put(content);
-        Path file = Directories.fresh(dir).resolve("data");
-        try (FileChannel channel = FileChannel.open(file, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+        ByteBuffer buffer = ByteBuffer.allocateDirect(WRITE_BYTES + ALIGNMENT_BYTES)
+                .alignedSlice(ALIGNMENT_BYTES)
+                .put(content)
+                .flip();
+        Set<OpenOption> options = new HashSet<>(List.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));
+        Collections.addAll(options, extra);
+        try (FileChannel channel = FileChannel.open(Directories.fresh(dir).resolve("data"), options)) {
             long began = System.nanoTime();
-            long left = bytes;
-            while (left > 0) {
-                left -= channel.write(buffer.clear().limit((int) Math.min(left, WRITE_BYTES)));
+            long written = 0;
+            while (written < bytes) {
+                written += channel.write(buffer.rewind());
             }
-            return Map.of("log MB/s", bytes / 1e6 / Wait.secondsSince(began));
+            return written / 1e6 / Wait.secondsSince(began);
         } finally {
             Directories.remove(dir);
         }

@@ -8,12 +8,11 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.Queue;
+import java.util.List;
 import java.util.Set;
-import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +29,7 @@ final class DirectWrites {
     private static final int BLOCK_BYTES = 4096;
     private static final int BUFFER_BYTES = 4 << 20;
 
-    /** Bounds the buffers. Further writers wait, because the write-back of cached data would stall the direct writes. */
+    /** Threads share this many buffers. Further writers wait, because the write-back of cached data would stall the direct writes. */
     private static final int WRITERS_MAX = 2;
 
     /** A direct write blocks its partition loop, so a disk that needs more than {@link #SAMPLE_NANOS_MAX} for this is left to the page cache for a while. */
@@ -42,8 +41,9 @@ final class DirectWrites {
 
     private final LongSupplier nanoTime;
     private final boolean supported;
-    private final Semaphore writers = new Semaphore(WRITERS_MAX);
-    private final Queue<ByteBuffer> buffers = new ConcurrentLinkedQueue<>();
+    private final List<Writer> writers =
+            Stream.generate(Writer::new).limit(WRITERS_MAX).toList();
+    private int turn;
     private volatile long resumeNanos;
     private long sampleBytes;
     private long sampleNanos;
@@ -71,17 +71,9 @@ final class DirectWrites {
         int head = Math.floorMod(-position, BLOCK_BYTES);
         int blocks = (bytes - head) / BLOCK_BYTES;
         if (supported && blocks > 0 && nanoTime.getAsLong() - resumeNanos >= 0) {
-            writers.acquireUninterruptibly();
-            try {
-                file.write(source.slice(source.position(), head), position);
-                done = head
-                        + writeBlocks(
-                                file.path(),
-                                source.slice(source.position() + head, blocks * BLOCK_BYTES),
-                                position + head);
-            } finally {
-                writers.release();
-            }
+            file.write(source.slice(source.position(), head), position);
+            ByteBuffer whole = source.slice(source.position() + head, blocks * BLOCK_BYTES);
+            done = head + writeBlocks(file.path(), whole, position + head);
         }
         file.write(source.slice(source.position() + done, bytes - done), position + done);
     }
@@ -97,28 +89,41 @@ final class DirectWrites {
         }
         try (channel) {
             // If the directory was replaced, the name belongs to another file.
-            return channel.size() == position ? copy(blocks, channel, position) : 0;
+            return channel.size() == position ? writer().copy(blocks, channel, position) : 0;
         }
     }
 
-    private int copy(ByteBuffer blocks, FileChannel channel, long position) throws IOException {
-        ByteBuffer buffer = buffers.poll();
-        if (buffer == null) {
-            buffer = ByteBuffer.allocateDirect(BUFFER_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
+    /** Takes an idle writer if there is one. */
+    private synchronized Writer writer() {
+        turn = (turn + 1) % WRITERS_MAX;
+        return writers.stream().filter(writer -> !writer.busy).findFirst().orElse(writers.get(turn));
+    }
+
+    private final class Writer {
+        private ByteBuffer buffer;
+
+        /** Only a hint for the choice of a writer. */
+        private volatile boolean busy;
+
+        synchronized int copy(ByteBuffer blocks, FileChannel channel, long position) throws IOException {
+            if (buffer == null) {
+                buffer = ByteBuffer.allocateDirect(BUFFER_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
+            }
+            long beganNanos = nanoTime.getAsLong();
+            int done = 0;
+            busy = true;
+            try {
+                // After a short write, the buffered write of the rest reports the cause.
+                do {
+                    buffer.clear().put(blocks.slice(done, Math.min(BUFFER_BYTES, blocks.limit() - done)));
+                    done += channel.write(buffer.flip(), position + done);
+                } while (done < blocks.limit() && !buffer.hasRemaining());
+            } finally {
+                busy = false;
+            }
+            onWritten(done, beganNanos, nanoTime.getAsLong());
+            return done;
         }
-        long beganNanos = nanoTime.getAsLong();
-        int done = 0;
-        try {
-            // After a short write, the buffered write of the rest reports the cause.
-            do {
-                buffer.clear().put(blocks.slice(done, Math.min(BUFFER_BYTES, blocks.limit() - done)));
-                done += channel.write(buffer.flip(), position + done);
-            } while (done < blocks.limit() && !buffer.hasRemaining());
-        } finally {
-            buffers.add(buffer);
-        }
-        onWritten(done, beganNanos, nanoTime.getAsLong());
-        return done;
     }
 
     private synchronized void onWritten(int bytes, long beganNanos, long nowNanos) {

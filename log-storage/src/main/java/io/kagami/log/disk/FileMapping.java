@@ -16,6 +16,9 @@ final class FileMapping implements Mapping {
     static {
         // This class registers a shutdown hook on first use, which the JVM refuses while it stops and logs are closed.
         BackgroundResourceReleaser.releasePendingResources();
+        // On a busy machine, loading these classes in the first mmap call would be reported as a blocked disk.
+        new PointerBytesStore().releaseLast();
+        OS.pageSize();
     }
 
     private final PointerBytesStore store = new PointerBytesStore();
