@@ -41,6 +41,8 @@ import java.util.function.LongSupplier;
  * {@link #appliedIndex} are thread-safe. After an exception, only {@link #stop} may be called. The caller closes the store.
  */
 public final class Replica {
+    static final String REPLAYING = "This node is still applying the metadata log, which needs no action.";
+
     /** Resolution of every timeout outside MicroRaft. */
     private static final long TICK_MS = 100;
 
@@ -78,6 +80,7 @@ public final class Replica {
     private long tickAtMs;
     private String problem;
     private long problemMs;
+    private volatile long busyMsAtView;
     private volatile Quorum quorum =
             new Quorum(-1, "", 0, false, false, 0, List.of(), List.of(), "The node has not started.");
 
@@ -225,6 +228,7 @@ public final class Replica {
         }
         announced = applied.membership();
         quorum = view();
+        busyMsAtView = keepAlive.busyMs();
         log.observe(quorum);
         proposer.complete(quorum.problem());
         handover.complete(consensus);
@@ -243,7 +247,23 @@ public final class Replica {
 
     /** As of the last {@link #work}. */
     public Quorum quorum() {
-        return quorum;
+        long busyMsBefore = busyMsAtView;
+        Quorum last = quorum;
+        if (last.leaderId() >= 0 || keepAlive.busyMs() - busyMsBefore < KeepAlive.PERIOD_MS) {
+            return last;
+        }
+        // During a long replay the last view is stale, and its advice for a lost majority would be dangerous.
+        return new Quorum(
+                -1,
+                "",
+                last.term(),
+                false,
+                last.voter(),
+                last.commitIndex(),
+                last.voters(),
+                last.learners(),
+                List.of(),
+                REPLAYING);
     }
 
     public long term() {
@@ -263,6 +283,7 @@ public final class Replica {
     public void stop(String cause) {
         quorum = new Quorum(
                 -1, "", quorum.term(), false, quorum.voter(), quorum.commitIndex(), quorum.voters(), List.of(), cause);
+        busyMsAtView = keepAlive.busyMs();
         proposer.stop(cause);
         voterChanges.stop(cause);
         handover.stop(cause);

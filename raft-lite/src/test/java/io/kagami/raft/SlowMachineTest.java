@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.raft.SimulatedCluster.Host;
 import io.kagami.raft.consensus.KeepAlive;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -47,6 +49,26 @@ class SlowMachineTest {
         cluster.run(KeepAlive.BUSY_MS_MAX + 8_000);
 
         assertThat(cluster.leader().orElseThrow()).isNotSameAs(leader);
+    }
+
+    @Test
+    void aLongReplayIsNotReportedAsALostQuorum() {
+        cluster.await(leader.propose());
+        Host follower = cluster.hosts.stream()
+                .filter(host -> host != leader)
+                .findFirst()
+                .orElseThrow();
+        cluster.run(1_000);
+        follower.crash();
+        follower.start();
+        List<String> problems = new ArrayList<>();
+        follower.machine.onApply = () -> {
+            follower.compute(6_000);
+            problems.add(follower.quorum().problem());
+        };
+        assertLeaderStays(1);
+        assertThat(problems).containsExactly(Replica.REPLAYING);
+        assertThat(follower.quorum().problem()).isEmpty();
     }
 
     private void assertLeaderStays(int entries) {

@@ -361,6 +361,7 @@ public final class ReplicationLoop implements AutoCloseable {
                 },
                 0);
         long startMs = nowMs.getAsLong();
+        long leaderSeenMs = startMs;
         while (true) {
             try {
                 if (fenced.get(TICK_MS, TimeUnit.MILLISECONDS) instanceof Throwable failure) {
@@ -370,8 +371,13 @@ public final class ReplicationLoop implements AutoCloseable {
                 }
                 return;
             } catch (ExecutionException | TimeoutException e) {
-                if (nowMs.getAsLong() - startMs > (cluster.quorum().leaderId() < 0 ? NO_QUORUM_MS : HAND_OVER_MS)) {
-                    LOG.warn("Shutting down without handing over leaderships, because the quorum does not respond");
+                // The election that follows this node's own resignation is no loss of the quorum.
+                long now = nowMs.getAsLong();
+                leaderSeenMs = cluster.quorum().leaderId() < 0 ? leaderSeenMs : now;
+                if (now - leaderSeenMs > NO_QUORUM_MS || now - startMs > HAND_OVER_MS) {
+                    if (cluster.applied().brokers().isActive(cluster.nodeId())) {
+                        LOG.warn("Shutting down without handing over leaderships, because the quorum does not respond");
+                    }
                     return;
                 }
             } catch (InterruptedException e) {

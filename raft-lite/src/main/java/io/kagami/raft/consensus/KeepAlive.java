@@ -67,6 +67,11 @@ public final class KeepAlive {
         busy = now;
     }
 
+    /** The total time that the loop has spent in the state machine. */
+    public synchronized long busyMs() {
+        return busyMs(clockMs.getAsLong());
+    }
+
     private long busyMs(long nowMs) {
         return finishedBusyMs + (busy ? Math.min(BUSY_MS_MAX, nowMs - busySinceMs) : 0);
     }
