@@ -201,6 +201,7 @@ public final class Broker implements AutoCloseable {
 
     private void start(Map<String, Map<String, String>> scramUsers) throws IOException {
         config.warnings().forEach(LOG::warn);
+        FileDisk.requireDescriptors();
         diskWatch = begun(
                 "disk watch",
                 new DiskWatchLoop(

@@ -25,6 +25,8 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.clients.producer.RecordMetadata;
 import org.apache.kafka.common.TopicPartition;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A broker that may open 1024 files, as many systems let a process, serves more partitions and segments than that. */
 @FullTier
@@ -33,8 +35,20 @@ class FewFilesIT {
     private static final Duration SOON = Duration.ofSeconds(30);
 
     @Test
-    void morePartitionsThanFilesAreServedAfterACrash() {
-        try (KagamiProcess kagami = KagamiProcess.stopped("few-files", Map.of()).filesMax(FILES)) {
+    void aLimitThatLeavesNoFilesForTheLogsIsRefusedBeforeAnythingIsStored() {
+        try (KagamiProcess kagami =
+                KagamiProcess.stopped("too-few-files", Map.of()).filesMax(230)) {
+            kagami.spawn();
+            assertThat(kagami.awaitExit()).isOne();
+            assertThat(kagami.data().resolve("cluster_metadata")).doesNotExist();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {FILES, 350})
+    void morePartitionsThanFilesAreServedAfterACrash(int files) {
+        try (KagamiProcess kagami =
+                KagamiProcess.stopped("few-files-" + files, Map.of()).filesMax(files)) {
             kagami.start();
             Fill.create(
                     kagami.bootstrap(),
