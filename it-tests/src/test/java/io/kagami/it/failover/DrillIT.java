@@ -87,6 +87,8 @@ class DrillIT {
         Eventually.succeeds(PATIENCE, () -> assertThat(Reading.all(cluster.bootstrap(), CHANGELOG, "read_committed"))
                 .as("compaction removes mirrored records")
                 .hasSizeLessThan(100));
+        // Otherwise the new copy's segment would roll, and could be compacted before it is compared.
+        cluster.configure(CHANGELOG, "max.compaction.lag.ms", "86400000");
         Admin admin = cluster.nodes().admin();
         Fill.get(admin.deleteRecords(Map.of(SALES, RecordsToDelete.beforeOffset(40)))
                 .all());

@@ -326,7 +326,6 @@ final class Receipts {
             StartOffsets starts,
             ReceiptGroups groups) {
         List<PartitionReceipt> partitions = new ArrayList<>();
-        long stoppedAtMs = -1;
         for (StopReport each : all) {
             LastPosition position = each.position();
             String trouble = each.readError();
@@ -337,7 +336,6 @@ final class Receipts {
                 String failed = "failed before the stop: " + each.before().failure();
                 trouble = trouble == null ? failed : trouble + "; " + failed;
             }
-            stoppedAtMs = Math.max(stoppedAtMs, position == null ? -1 : position.stoppedAtMs());
             StopMarks marks = each.marks() == null ? new StopMarks(-1, List.of(), -1) : each.marks();
             int number = each.id().partition();
             partitions.add(figures.get(each.id())
@@ -358,7 +356,7 @@ final class Receipts {
                 topic.topicId(),
                 topic.desiredIndex(),
                 source.pinned(),
-                stoppedAtMs < 0 ? mirror.executor().nowMs() : stoppedAtMs,
+                stoppedAtMs(all),
                 topic.permits().contains(Permit.DRAIN),
                 topic.permits().contains(Permit.FORCE),
                 partitions,
@@ -366,6 +364,21 @@ final class Receipts {
                 differences(topic, starts),
                 groups.omitted(),
                 offsetsAgeMs(List.of(topic)));
+    }
+
+    /**
+     * When the first partition of the latest stop ended. Each partition's ages count from its own end, so counting back from a later time would
+     * leave out records that may be missing.
+     */
+    private long stoppedAtMs(List<StopReport> reports) {
+        return reports.stream()
+                .map(StopReport::position)
+                .filter(position -> position != null && position.stoppedAtMs() >= 0)
+                .min(Comparator.comparingLong(LastPosition::stopId)
+                        .reversed()
+                        .thenComparingLong(LastPosition::stoppedAtMs))
+                .map(LastPosition::stoppedAtMs)
+                .orElseGet(mirror.executor()::nowMs);
     }
 
     Long offsetsAgeMs(List<LocalTopic> topics) {

@@ -183,7 +183,7 @@ public enum StatusCode {
     OFFSETS_UNKNOWN("the destination's committed offsets are not known: {reason}"),
     OFFSETS_OUTDATED("group offsets may be out of date: their last sync failed"),
     OFFSETS_NOT_SYNCED(
-            "group offsets may be out of date: they were not synced since the topic or the broker was started"),
+            "group offsets may be out of date: they were not synced by the current coordinator since the topic was started"),
     OFFSETS_NOT_CLAMPED("group offsets may be out of range: {reason}"),
 
     // ACL sync

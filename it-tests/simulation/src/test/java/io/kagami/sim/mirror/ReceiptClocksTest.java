@@ -4,9 +4,13 @@ import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.Receipt.PartitionReceipt;
 import io.kagami.sim.world.Node;
 import java.util.Map;
 import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -41,6 +45,37 @@ class ReceiptClocksTest {
                     assertThat(row.remark()).contains("measured after the stop");
                 });
             });
+        });
+    }
+
+    @Test
+    void aPartitionThatStopsLateDoesNotShiftThePeriodOfLossOfTheOthers() {
+        simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
+            world.source.create("t0", 3);
+            Stops.logs(world).forEach(log -> world.source.produce(log, 2));
+            world.startMirror();
+            world.awaitEqual();
+            Node coordinator = world.leader("__mirror_state", 0);
+            Node slow = world.world.nodes().stream()
+                    .filter(node -> node != coordinator)
+                    .findFirst()
+                    .orElseThrow();
+            world.source.links().forEach(link -> link.delay(600_000, 0));
+            world.run(100);
+            long silentSinceMs = coordinator.machine().wallMs();
+            world.world
+                    .network()
+                    .link(slow.machine().address(), coordinator.machine().address())
+                    .delay(1_000, 0);
+            world.operator.via(coordinator, () -> ok(world.operator.stop("t0", Permit.FORCE)));
+
+            Receipt receipt = Stops.receipt(world, "t0");
+            assertThat(receipt.partitions().stream()
+                            .map(PartitionReceipt::msBehind)
+                            .distinct())
+                    .hasSizeGreaterThan(1)
+                    .allSatisfy(behindMs ->
+                            assertThat(receipt.stoppedAtMs() - behindMs).isLessThanOrEqualTo(silentSinceMs));
         });
     }
 }
