@@ -34,11 +34,6 @@ final class ReceiptSummary {
                     .map(each -> each.get("remark").toString())
                     .distinct()
                     .forEach(remark -> notes.add(topic, remark));
-            if (partitions.stream()
-                    .anyMatch(
-                            each -> each.get("leftOut") instanceof Map<?, ?> range && range.get("endOffset") != null)) {
-                notes.add(topic, "the start position left out earlier offsets, which are not counted");
-            }
             times.accept(number(receipt, "stoppedAtMs"));
             if (receipt.get("offsetsAgeMs") instanceof Long ageMs) {
                 ages.accept(ageMs);

@@ -234,17 +234,17 @@ class MirrorSubcommandsTest {
     }
 
     @Test
-    void aReceiptShowsAnUnknownLossAndOffsetsThatWereLeftOut() {
+    void aReceiptShowsAnUnknownLossAsUnknown() {
         String receipt =
                 """
                 {"topic":"t","stoppedAtMs":0,
-                 "partitions":[{"recordsBehind":-1,"msBehind":-1,"leftOut":{"startOffset":0,"endOffset":9}}]}""";
+                 "partitions":[{"recordsBehind":-1,"msBehind":-1}]}""";
         shell.cluster.answers.put(
                 PrivateApi.READ_MIRROR_LEDGER,
                 new ReadMirrorLedgerResponse((short) 0, null, List.of(receipt), -1, List.of()));
         shell.live = true;
         assertThat(run("receipt m")).as(shell::err).isZero();
-        assertThat(shell.out()).containsPattern("(?m)^t +\\? +\\? +0$").contains("start position");
+        assertThat(shell.out()).containsPattern("(?m)^t +\\? +\\? +0$");
     }
 
     @Test

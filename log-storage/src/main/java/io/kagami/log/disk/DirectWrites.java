@@ -131,7 +131,6 @@ final class DirectWrites {
         sampleNanos += nowNanos - beganNanos;
         boolean slow = sampleNanos > SAMPLE_NANOS_MAX;
         if (slow) {
-
             resumeNanos = nowNanos + SUSPENSION_NANOS;
         }
         if (slow || sampleBytes >= SAMPLE_BYTES) {

@@ -42,6 +42,9 @@ final class TopicStarter {
     /** Enough to amortize the rounds of state writes and fetches. Later metadata waits while a node creates their logs. */
     private static final int PARTITIONS_AT_ONCE = 2_000;
 
+    /** An existing topic counts as at least this many partitions, because its check sends requests of its own to the source and the leaders. */
+    private static final int EXISTING_TOPIC_WEIGHT = 16;
+
     private static final int LARGE_START_TOPICS = 128;
 
     /** The first batch of a large start is small, so that mirroring begins while the configs of the other topics are read. */
@@ -342,21 +345,24 @@ final class TopicStarter {
             }
             while (runningPartitions < PARTITIONS_AT_ONCE && !left.isEmpty()) {
                 String name = left.poll();
-                runningPartitions += partitions(name);
+                int weight = weight(name);
+                runningPartitions += weight;
                 mirror.executor()
                         .post(() -> startOne(
                                 start.metadata().topics().get(name),
                                 configs.get(name).overrides(),
                                 start,
-                                this::finished));
+                                result -> finished(result, weight)));
             }
         }
 
-        private int partitions(String topic) {
-            return Math.max(1, start.metadata().topics().get(topic).partitions().size());
+        private int weight(String topic) {
+            return Math.max(
+                    mirror.cluster().topic(topic).isPresent() ? EXISTING_TOPIC_WEIGHT : 1,
+                    start.metadata().topics().get(topic).partitions().size());
         }
 
-        private void finished(TopicResult result) {
+        private void finished(TopicResult result, int weight) {
             String notes = Stream.of(
                             result.errorMessage(),
                             configs.get(result.topic()).warning(),
@@ -369,7 +375,7 @@ final class TopicStarter {
                     result.errorCode() != 0 || notes.isEmpty()
                             ? result
                             : new TopicResult(result.topic(), (short) 0, notes, result.causes()));
-            runningPartitions -= partitions(result.topic());
+            runningPartitions -= weight;
             start.observer().onTopicDone(results.get(results.size() - 1));
             if (results.size() == all) {
                 done.accept(results);
