@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 /** Metadata for decisions that a lagging image must not make. Concurrent callers share a barrier, which costs a metadata record. Thread-safe. */
 public final class CurrentImage {
     private final Cluster cluster;
-    private final SharedCall<Cluster, ClusterImage> barriers;
+    private final SharedCall<Void, ClusterImage> barriers;
 
     public CurrentImage(Cluster cluster) {
         this.cluster = cluster;
@@ -19,6 +19,6 @@ public final class CurrentImage {
     public CompletionStage<ClusterImage> get() {
         ClusterImage image = cluster.image();
         // A single node's image is current, and must be readable while its metadata disk is full.
-        return image.brokers().singleNode() ? CompletableFuture.completedFuture(image) : barriers.request(cluster);
+        return image.brokers().singleNode() ? CompletableFuture.completedFuture(image) : barriers.request(null);
     }
 }
