@@ -204,9 +204,10 @@ class MirrorSubcommandsTest {
                                 (short) 0,
                                 "lag " + i,
                                 List.of(),
-                                new FailoverLoss(1, false, i, i != 7, 1500, 0))));
+                                new FailoverLoss(60_000 + 100 * i, false, i, i != 7, 1500, 0))));
         assertThat(run("failover m --topics all")).isZero();
-        assertThat(shell.out()).containsSubsequence("124750+", "t499", "t498", "490 more topics");
+        assertThat(shell.out())
+                .containsSubsequence("124750+", "t499", "t498", "490 more topics", "1970-01-01T00:00:58Z");
         assertThat(shell.out().lines()).hasSizeLessThan(20);
         assertThat(run("--stop --mirror m --topics all")).isZero();
         assertThat(shell.out()).hasLineCount(501);

@@ -25,10 +25,9 @@ public final class LossTable {
     /** @param byTopic not empty */
     public static List<String> lines(Screen screen, Map<String, FailoverLoss> byTopic) {
         Table table = new Table("TOPIC", "RECORDS-BEHIND", "SECONDS-BEHIND", "ABORTED");
-        addRow(
-                table,
-                "(total of " + Numbers.of(byTopic.size(), "topic") + ")",
-                byTopic.values().stream().reduce(FailoverLoss::plus).orElseThrow());
+        FailoverLoss total =
+                byTopic.values().stream().reduce(FailoverLoss::plus).orElseThrow();
+        addRow(table, "(total of " + Numbers.of(byTopic.size(), "topic") + ")", total);
         byTopic.entrySet().stream()
                 .sorted(Map.Entry.comparingByValue(WORST_FIRST))
                 .limit(TOPICS_MAX)
@@ -38,10 +37,11 @@ public final class LossTable {
         if (byTopic.size() > TOPICS_MAX) {
             lines.add("... and " + Numbers.of(byTopic.size() - TOPICS_MAX, "more topic") + "; --json lists all");
         }
-        if (!byTopic.values().stream().allMatch(FailoverLoss::exact)) {
+        total.missingSince().ifPresent(time -> lines.add("Only records written since " + time + " can be missing."));
+        if (!total.exact()) {
             lines.add("A + or ? means that the source may have had more records.");
         }
-        if (byTopic.values().stream().anyMatch(loss -> loss.aborted() > 0)) {
+        if (total.aborted() > 0) {
             lines.add("ABORTED counts a transaction once in each of its partitions.");
         }
         return lines;

@@ -1,5 +1,9 @@
 package io.kagami.protocol.status;
 
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Optional;
+
 /**
  * What a failover has left on the source, or would leave now.
  *
@@ -32,14 +36,31 @@ public record FailoverLoss(long stoppedAtMs, boolean drained, long records, bool
         return new FailoverLoss(stoppedAtMs, drained, Math.max(0, recordsBehind), exact, msBehind, aborted);
     }
 
-    /** The loss of both partitions or topics together. */
+    /** The loss of both partitions or topics together. Its window ends at the later failover, and covers both windows. */
     public FailoverLoss plus(FailoverLoss other) {
+        long lastMs = Math.max(stoppedAtMs, other.stoppedAtMs);
         return new FailoverLoss(
-                Math.max(stoppedAtMs, other.stoppedAtMs),
+                lastMs,
                 drained && other.drained,
                 records + Math.min(other.records, Long.MAX_VALUE - records),
                 exact && other.exact,
-                windowMs < 0 || other.windowMs < 0 ? -1 : Math.max(windowMs, other.windowMs),
+                windowMs < 0 || other.windowMs < 0 ? -1 : Math.max(windowUntil(lastMs), other.windowUntil(lastMs)),
                 aborted + other.aborted);
+    }
+
+    /** A complete drain has lost nothing, so it does not extend the window of a later failover. */
+    private long windowUntil(long endMs) {
+        return stoppedAtMs < 0 || isCompleteDrain() ? windowMs : windowMs + endMs - stoppedAtMs;
+    }
+
+    private boolean isCompleteDrain() {
+        return drained && exact && records == 0;
+    }
+
+    /** The time from which records can be missing; empty before the failover, after a complete drain, or if unknown. */
+    public Optional<Instant> missingSince() {
+        return stoppedAtMs < 0 || windowMs < 0 || isCompleteDrain()
+                ? Optional.empty()
+                : Optional.of(Instant.ofEpochMilli(stoppedAtMs - windowMs).truncatedTo(ChronoUnit.SECONDS));
     }
 }

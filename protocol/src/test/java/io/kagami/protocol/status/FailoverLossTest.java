@@ -1,0 +1,39 @@
+package io.kagami.protocol.status;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Instant;
+import org.junit.jupiter.api.Test;
+
+class FailoverLossTest {
+    private static final FailoverLoss EARLY = new FailoverLoss(100_000, false, 3, false, 5_500, 0);
+    private static final FailoverLoss LATE = new FailoverLoss(160_000, false, 4, true, 9_000, 1);
+    private static final FailoverLoss DRAINED = new FailoverLoss(10_000, true, 0, true, 0, 0);
+
+    @Test
+    void theTotalCoversThePeriodsOfTopicsThatStoppedAtDifferentTimes() {
+        assertThat(EARLY.plus(LATE))
+                .isEqualTo(LATE.plus(EARLY))
+                .isEqualTo(new FailoverLoss(160_000, false, 7, false, 65_500, 1));
+        assertThat(EARLY.plus(LATE).missingSince()).contains(Instant.ofEpochSecond(94));
+    }
+
+    @Test
+    void aCompleteDrainDoesNotExtendThePeriod() {
+        assertThat(DRAINED.missingSince()).isEmpty();
+        assertThat(DRAINED.plus(LATE).missingSince()).contains(Instant.ofEpochSecond(151));
+    }
+
+    @Test
+    void beforeAFailoverTheLongerWindowCounts() {
+        FailoverLoss total =
+                new FailoverLoss(-1, false, 0, true, 300, 0).plus(new FailoverLoss(-1, false, 0, true, 700, 0));
+        assertThat(total.windowMs()).isEqualTo(700);
+        assertThat(total.missingSince()).isEmpty();
+    }
+
+    @Test
+    void oneUnknownPeriodMakesTheTotalUnknown() {
+        assertThat(EARLY.plus(FailoverLoss.UNKNOWN).missingSince()).isEmpty();
+    }
+}
