@@ -132,7 +132,6 @@ public final class Broker implements AutoCloseable {
     private final Scrape exposition = new Scrape(registry);
     private final AtomicReference<Handler> apis = new AtomicReference<>();
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
-    private FileDisk fileDisk;
     private SocketServer server;
     private volatile RaftCluster cluster;
     private ClusterMember member;
@@ -201,7 +200,6 @@ public final class Broker implements AutoCloseable {
 
     private void start(Map<String, Map<String, String>> scramUsers) throws IOException {
         config.warnings().forEach(LOG::warn);
-        FileDisk.requireDescriptors();
         diskWatch = begun(
                 "disk watch",
                 new DiskWatchLoop(
@@ -246,7 +244,8 @@ public final class Broker implements AutoCloseable {
                         config.metadataDir(),
                         live::minFreeBytes,
                         diskWatch::awakeMs));
-        fileDisk = new FileDisk(FileDisk.filesMax(), disks::space);
+        FileDisk fileDisk = new FileDisk(Math.min(FileDisk.filesMax(), server.logFilesMax()), disks::space);
+        server.reserveFiles(fileDisk::reservedFiles);
         LogDirectories logs = begun(
                 "logs",
                 LogDirectories.open(
@@ -359,7 +358,6 @@ public final class Broker implements AutoCloseable {
                         (request, session) -> apis.get().handle(request, session),
                         security::of,
                         meters));
-        server.reserveFiles(() -> fileDisk.reservedFiles());
         live.follow(now -> server.threads(now.networkThreads()));
         for (Listener each : config.listeners()) {
             bound.addListener(

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -512,7 +513,7 @@ public final class FileLogDirectory implements LogDirectory {
 
     @Override
     public Map<Path, Collection<PartitionLog>> byDirectory() {
-        return Map.of(root, logs());
+        return Map.of(root, Collections.unmodifiableCollection(logs.values()));
     }
 
     @Override

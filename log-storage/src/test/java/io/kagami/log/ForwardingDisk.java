@@ -12,7 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 
 /** The real disk, for those that watch it or break it: they override what they are about. */
-class ForwardingDisk implements Disk {
+public class ForwardingDisk implements Disk {
     private final FileDisk real;
 
     ForwardingDisk() {
@@ -84,10 +84,10 @@ class ForwardingDisk implements Disk {
     }
 
     /** An open file of such a disk. */
-    static class ForwardingFile implements DiskFile {
+    public static class ForwardingFile implements DiskFile {
         private final DiskFile file;
 
-        ForwardingFile(DiskFile file) {
+        protected ForwardingFile(DiskFile file) {
             this.file = file;
         }
 

@@ -6,18 +6,27 @@ import java.lang.management.ManagementFactory;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps some of the process's file descriptors from connections: a log that can open no file is taken offline, while a client that is turned away comes
  * back. On the one thread that accepts.
  */
 final class DescriptorRoom {
+    private static final Logger LOG = LoggerFactory.getLogger(DescriptorRoom.class);
+
     static final int KEPT = 64;
 
     /** To count them takes a millisecond when there are thousands. */
     private static final long COUNT_EVERY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
     private static final int PART = 4;
+
+    /** For the connections, and for the threads and listeners that a broker starts after its logs. */
+    private static final int FOR_NETWORK = 64;
+
+    private static final int FOR_LOGS_MIN = 16;
 
     private final long most;
     private final LongSupplier open;
@@ -43,6 +52,16 @@ final class DescriptorRoom {
                         () -> unix.getOpenFileDescriptorCount() + reserved.getAsLong(),
                         Platform::nanoTime)
                 : new DescriptorRoom(Long.MAX_VALUE, () -> 0, Platform::nanoTime);
+    }
+
+    /** The limit of which the logs take their share. It is below the process's own if that share would leave no room for connections. Any thread. */
+    long logFilesMax() {
+        long spare = Math.min(most, Integer.MAX_VALUE) - open.getAsLong() - KEPT - FOR_NETWORK;
+        if (spare < FOR_LOGS_MIN) {
+            LOG.warn("The limit of {} open files leaves few for logs and connections. Raise it with ulimit -n.", most);
+        }
+        // The logs use up to five eighths of the result.
+        return Math.min(most, Math.max(FOR_LOGS_MIN, spare) * 8 / 5);
     }
 
     /** Why a connection that was just accepted can't stay; empty when it can. */

@@ -112,6 +112,11 @@ public final class SocketServer implements AutoCloseable {
         brokersExpected = onListener;
     }
 
+    /** The file limit from which the logs take their share, so that connections still fit. */
+    public long logFilesMax() {
+        return descriptors.logFilesMax();
+    }
+
     /** Keeps this many file descriptors from connections, for segments that are closed now. */
     public void reserveFiles(LongSupplier count) {
         reservedFiles = count;

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DescriptorRoomTest {
     private static final int MOST = 1024;
@@ -33,6 +35,16 @@ class DescriptorRoomTest {
                         why -> assertThat(why).contains("961 of the 1024").contains("ulimit -n"));
         assertThat(counted).as("counts of 761 connections").isLessThan(50);
         open--;
+        assertThat(room.refusal()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 400, 700, 850})
+    void theLargestShareOfTheLogsLeavesRoomForConnections(int openAtStart) {
+        open = openAtStart;
+        long limit = room.logFilesMax();
+        assertThat(limit).isBetween(32L, (long) MOST);
+        open += limit * 5 / 8 + 32;
         assertThat(room.refusal()).isEmpty();
     }
 

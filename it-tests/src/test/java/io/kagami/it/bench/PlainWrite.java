@@ -19,7 +19,9 @@ import java.util.Set;
 /** The limit that the page cache and the disk set for a copy: one thread appends to a new file and, like the brokers, does not fsync. The faster of a buffered and a direct write counts. */
 final class PlainWrite {
     private static final int WRITE_BYTES = 4 << 20;
-    private static final int ALIGNMENT_BYTES = 64 << 10;
+    private static final int ALIGNMENT_BYTES = 2 << 20;
+    /** An allocation of this size gets huge pages, as the broker's buffers do. */
+    private static final int ALLOCATION_BYTES = 32 << 20;
 
     private PlainWrite() {}
 
@@ -37,8 +39,9 @@ final class PlainWrite {
     private static double rate(Path dir, long bytes, OpenOption... extra) throws IOException {
         byte[] content = new byte[WRITE_BYTES];
         new Random(1).nextBytes(content);
-        ByteBuffer buffer = ByteBuffer.allocateDirect(WRITE_BYTES + ALIGNMENT_BYTES)
+        ByteBuffer buffer = ByteBuffer.allocateDirect(ALLOCATION_BYTES)
                 .alignedSlice(ALIGNMENT_BYTES)
+                .slice(0, WRITE_BYTES)
                 .put(content)
                 .flip();
         Set<OpenOption> options = new HashSet<>(List.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE));

@@ -34,18 +34,8 @@ class FewFilesIT {
     private static final int FILES = 1024;
     private static final Duration SOON = Duration.ofSeconds(30);
 
-    @Test
-    void aLimitThatLeavesNoFilesForTheLogsIsRefusedBeforeAnythingIsStored() {
-        try (KagamiProcess kagami =
-                KagamiProcess.stopped("too-few-files", Map.of()).filesMax(230)) {
-            kagami.spawn();
-            assertThat(kagami.awaitExit()).isOne();
-            assertThat(kagami.data().resolve("cluster_metadata")).doesNotExist();
-        }
-    }
-
     @ParameterizedTest
-    @ValueSource(ints = {FILES, 350})
+    @ValueSource(ints = {FILES, 350, 256})
     void morePartitionsThanFilesAreServedAfterACrash(int files) {
         try (KagamiProcess kagami =
                 KagamiProcess.stopped("few-files-" + files, Map.of()).filesMax(files)) {

@@ -8,11 +8,9 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -27,10 +25,6 @@ final class DirectWrites {
     private static final Set<String> FILE_SYSTEMS = Set.of("ext4", "xfs");
 
     private static final int BLOCK_BYTES = 4096;
-    private static final int BUFFER_BYTES = 4 << 20;
-
-    /** Threads share this many buffers. Further writers wait, because the write-back of cached data would stall the direct writes. */
-    private static final int WRITERS_MAX = 2;
 
     /** A direct write blocks its partition loop, so a disk that needs more than {@link #SAMPLE_NANOS_MAX} for this is left to the page cache for a while. */
     private static final int SAMPLE_BYTES = 256 << 20;
@@ -41,15 +35,14 @@ final class DirectWrites {
 
     private final LongSupplier nanoTime;
     private final boolean supported;
-    private final List<Writer> writers =
-            Stream.generate(Writer::new).limit(WRITERS_MAX).toList();
-    private int turn;
+    private final AlignedBuffers buffers;
     private volatile long resumeNanos;
     private long sampleBytes;
     private long sampleNanos;
 
-    DirectWrites(boolean supported, LongSupplier nanoTime) {
+    DirectWrites(boolean supported, AlignedBuffers buffers, LongSupplier nanoTime) {
         this.supported = supported;
+        this.buffers = buffers;
         this.nanoTime = nanoTime;
         this.resumeNanos = nanoTime.getAsLong();
     }
@@ -89,41 +82,29 @@ final class DirectWrites {
         }
         try (channel) {
             // If the directory was replaced, the name belongs to another file.
-            return channel.size() == position ? writer().copy(blocks, channel, position) : 0;
+            return channel.size() == position ? copy(blocks, channel, position) : 0;
         }
     }
 
-    /** Takes an idle writer if there is one. */
-    private synchronized Writer writer() {
-        turn = (turn + 1) % WRITERS_MAX;
-        return writers.stream().filter(writer -> !writer.busy).findFirst().orElse(writers.get(turn));
-    }
-
-    private final class Writer {
-        private ByteBuffer buffer;
-
-        /** Only a hint for the choice of a writer. */
-        private volatile boolean busy;
-
-        synchronized int copy(ByteBuffer blocks, FileChannel channel, long position) throws IOException {
-            if (buffer == null) {
-                buffer = ByteBuffer.allocateDirect(BUFFER_BYTES + BLOCK_BYTES).alignedSlice(BLOCK_BYTES);
-            }
-            long beganNanos = nanoTime.getAsLong();
-            int done = 0;
-            busy = true;
-            try {
-                // After a short write, the buffered write of the rest reports the cause.
-                do {
-                    buffer.clear().put(blocks.slice(done, Math.min(BUFFER_BYTES, blocks.limit() - done)));
-                    done += channel.write(buffer.flip(), position + done);
-                } while (done < blocks.limit() && !buffer.hasRemaining());
-            } finally {
-                busy = false;
-            }
-            onWritten(done, beganNanos, nanoTime.getAsLong());
-            return done;
+    /** Never waits for a buffer, because a hung disk may hold them all. */
+    private int copy(ByteBuffer blocks, FileChannel channel, long position) throws IOException {
+        ByteBuffer buffer = buffers.take().orElse(null);
+        if (buffer == null) {
+            return 0;
         }
+        long beganNanos = nanoTime.getAsLong();
+        int done = 0;
+        try {
+            // After a short write, the buffered write of the rest reports the cause.
+            do {
+                buffer.clear().put(blocks.slice(done, Math.min(buffer.capacity(), blocks.limit() - done)));
+                done += channel.write(buffer.flip(), position + done);
+            } while (done < blocks.limit() && !buffer.hasRemaining());
+        } finally {
+            buffers.giveBack(buffer);
+        }
+        onWritten(done, beganNanos, nanoTime.getAsLong());
+        return done;
     }
 
     private synchronized void onWritten(int bytes, long beganNanos, long nowNanos) {

@@ -29,14 +29,10 @@ public final class FileDisk implements Disk {
     /** A closed segment takes about a quarter of this. */
     private static final int HEAP_BYTES_PER_SEGMENT = 4096;
 
-    /** For the event loops, listeners and connections that a broker opens after its logs. */
-    private static final int DESCRIPTORS_RESERVED = 128;
-
-    private static final int SEGMENT_DESCRIPTORS_MIN = 64;
-
     private final FileBudget budget;
     private final long segmentsMax;
     private final Function<Path, DiskSpace> spaces;
+    private final AlignedBuffers alignedBuffers = new AlignedBuffers();
     private final Map<Path, DirectWrites> directWrites = new ConcurrentHashMap<>();
 
     public FileDisk() {
@@ -70,31 +66,10 @@ public final class FileDisk implements Disk {
         return Math.min(descriptorsMax(), mappingsMax() / MAPPINGS_PER_FILE);
     }
 
-    /** Under a low limit, the descriptors that the process needs anyway reduce the share of the segments. */
     private static long descriptorsMax() {
         return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-                ? Math.min(
-                        unix.getMaxFileDescriptorCount(),
-                        Math.max(SEGMENT_DESCRIPTORS_MIN, spareDescriptors(unix)) * 3 / 2)
+                ? unix.getMaxFileDescriptorCount()
                 : Long.MAX_VALUE;
-    }
-
-    private static long spareDescriptors(UnixOperatingSystemMXBean unix) {
-        return Math.min(Integer.MAX_VALUE, unix.getMaxFileDescriptorCount())
-                - unix.getOpenFileDescriptorCount()
-                - DESCRIPTORS_RESERVED;
-    }
-
-    /** @throws IOException if the process's limit leaves a broker too few descriptors for its logs */
-    public static void requireDescriptors() throws IOException {
-        if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
-                && unix.getMaxFileDescriptorCount() > 0
-                && spareDescriptors(unix) < SEGMENT_DESCRIPTORS_MIN) {
-            long limit = unix.getMaxFileDescriptorCount();
-            throw new IOException("The limit of " + limit
-                    + " open files leaves too few for the logs. Raise it (ulimit -n) to at least "
-                    + Math.max(1024, 2 * limit) + ".");
-        }
     }
 
     private static long mappingsMax() {
@@ -200,7 +175,9 @@ public final class FileDisk implements Disk {
             directWrites.putIfAbsent(
                     logDirectory,
                     new DirectWrites(
-                            DirectWrites.isSupported(logDirectory), threads().nanoTime()));
+                            DirectWrites.isSupported(logDirectory),
+                            alignedBuffers,
+                            threads().nanoTime()));
         }
         return directWrites.get(logDirectory);
     }

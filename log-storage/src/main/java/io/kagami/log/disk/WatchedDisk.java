@@ -11,16 +11,12 @@ public final class WatchedDisk implements Disk {
     private final Disk disk;
     private final DiskWatch watch;
 
-    private interface Action {
-        void run() throws IOException;
-    }
-
     public WatchedDisk(Disk disk, DiskWatch watch) {
         this.disk = disk;
         this.watch = watch;
     }
 
-    private void run(String operation, Path path, Action action) throws IOException {
+    private void run(String operation, Path path, DiskAction action) throws IOException {
         watch.call(operation, path, () -> {
             action.run();
             return null;

@@ -1,6 +1,7 @@
 package io.kagami.log.segment;
 
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileCache;
 import io.kagami.log.disk.FileReason;
@@ -108,11 +109,7 @@ final class SegmentFiles implements FileCache.Entry {
         }
     }
 
-    interface Action {
-        void run() throws IOException;
-    }
-
-    void withLease(Action action) throws IOException {
+    void withLease(DiskAction action) throws IOException {
         requireLease();
         try {
             action.run();

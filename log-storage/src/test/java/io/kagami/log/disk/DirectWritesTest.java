@@ -3,73 +3,56 @@ package io.kagami.log.disk;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.kagami.log.ForwardingDisk.ForwardingFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 
 class DirectWritesTest {
     private static final int BLOCK = 4096;
 
-    @TempDir
+    @TempDir(factory = OnDisk.class)
     Path directory;
 
     private final Random random = new Random(1);
+    private final AlignedBuffers buffers = new AlignedBuffers();
     private long nowNanos;
     private long stepNanos;
-    private DirectWrites writes = new DirectWrites(true, () -> nowNanos += stepNanos);
+    private DirectWrites writes = new DirectWrites(true, buffers, () -> nowNanos += stepNanos);
     private CountingFile file;
 
+    /** This module's temporary directory is a tmpfs, which gets no direct I/O. */
+    static final class OnDisk implements TempDirFactory {
+        @Override
+        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context) throws IOException {
+            return Files.createTempDirectory(Path.of("target"), "direct");
+        }
+    }
+
     /** Counts the bytes that go through the page cache. */
-    private static final class CountingFile implements DiskFile {
-        private final DiskFile file;
+    private static final class CountingFile extends ForwardingFile {
         private int cachedBytes;
 
         CountingFile(DiskFile file) {
-            this.file = file;
-        }
-
-        @Override
-        public Path path() {
-            return file.path();
-        }
-
-        @Override
-        public FileChannel channel() {
-            return file.channel();
-        }
-
-        @Override
-        public long size() throws IOException {
-            return file.size();
+            super(file);
         }
 
         @Override
         public void write(ByteBuffer source, long position) throws IOException {
             cachedBytes += source.remaining();
-            file.write(source, position);
-        }
-
-        @Override
-        public void truncate(long size) throws IOException {
-            file.truncate(size);
-        }
-
-        @Override
-        public void force() throws IOException {
-            file.force();
-        }
-
-        @Override
-        public void close() throws IOException {
-            file.close();
+            super.write(source, position);
         }
     }
 
@@ -129,8 +112,20 @@ class DirectWritesTest {
     }
 
     @Test
+    void aWriteDoesNotWaitForBuffersThatOtherDisksHold() throws IOException {
+        assumeTrue(DirectWrites.isSupported(directory));
+        List<ByteBuffer> held = Stream.generate(() -> buffers.take().orElseThrow())
+                .limit(AlignedBuffers.COUNT)
+                .toList();
+        assertThat(append(BLOCK)).isEqualTo(BLOCK);
+        buffers.giveBack(held.get(0));
+        assertThat(append(BLOCK)).isZero();
+        assertThat(append(BLOCK)).isZero();
+    }
+
+    @Test
     void anUnknownFileSystemGetsOrdinaryWrites() throws IOException {
-        writes = new DirectWrites(DirectWrites.isSupported(directory.resolve("missing")), () -> 0);
+        writes = new DirectWrites(DirectWrites.isSupported(directory.resolve("missing")), buffers, () -> 0);
         assertThat(append(BLOCK)).isEqualTo(BLOCK);
     }
 
