@@ -56,6 +56,9 @@ public final class PartitionTable implements Partitions {
     /** An idle log is checked this many times within its {@code segment.ms}, because each check is a task on its loop. */
     private static final int ROLL_CHECKS = 100;
 
+    /** While no log is offline, a large node spaces its scans so that they visit about this many replicas per call. */
+    private static final int HEALTHY_REPLICAS_PER_RECONCILE = 1_000;
+
     private static final long ROLL_CHECK_MS_MAX = 300_000;
 
     private record Key(Uuid topicId, int partition) {}
@@ -84,6 +87,7 @@ public final class PartitionTable implements Partitions {
     private boolean first = true;
     private boolean closed;
     private long rollCheckedMs;
+    private int reconcilesToSkip;
 
     /**
      * @param logOptions from the name of a topic and its overrides; like the defaults asked anew when settings of brokers have changed
@@ -460,6 +464,11 @@ public final class PartitionTable implements Partitions {
      * {@link #begin}. From the housekeeping thread.
      */
     public void reconcile() {
+        if (reconcilesToSkip > 0 && directory.states().stream().allMatch(state -> state.offline() == 0)) {
+            reconcilesToSkip--;
+            return;
+        }
+        reconcilesToSkip = byName.size() / HEALTHY_REPLICAS_PER_RECONCILE;
         boolean complete = directory.incomplete().isEmpty();
         Map<LocalPartition, Boolean> back = new HashMap<>();
         Map<LocalPartition, Boolean> unaudited = new HashMap<>();
@@ -467,6 +476,7 @@ public final class PartitionTable implements Partitions {
             if (each.mode() != Mode.OFFLINE && !each.log().offline()) {
                 continue;
             }
+            reconcilesToSkip = 0;
             PartitionLog found =
                     directory.get(new LogName(each.topic(), each.partition())).orElse(null);
             boolean offline = each.mode() == Mode.OFFLINE;

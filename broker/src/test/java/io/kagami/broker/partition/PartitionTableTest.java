@@ -55,6 +55,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class PartitionTableTest {
     private static final Uuid ID = new Uuid(1, 2);
@@ -146,28 +148,27 @@ class PartitionTableTest {
         return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
     }
 
-    @Test
-    void aMirrorTopicIsCleanedOnlyWithTheLimitsThatItsMirrorAllowed() throws Exception {
-        LogOptions week = TopicConfigs.logOptions(Map.of("cleanup.policy", "compact,delete"), Map.of());
+    @ParameterizedTest
+    @ValueSource(strings = {"delete", "compact,delete"})
+    void aMirrorTopicIsCleanedOnlyWithTheLimitsThatItsMirrorAllowed(String policy) throws Exception {
+        LogOptions week = TopicConfigs.logOptions(Map.of("cleanup.policy", policy), Map.of());
         table = new PartitionTable(logs, loops, (topic, overrides) -> week, Map::of, TestNodes.UNREGISTERED);
         apply(image.with(topic(ID, "m", Desired.MIRRORING, 0)));
         get(partition(0).appendMirrored(0, batch(0, 0)));
         assertCleanedUpTo(0);
         table.cleaning()
-                .allow(
-                        ID,
-                        TopicConfigs.logOptions(
-                                Map.of("cleanup.policy", "compact,delete", "retention.ms", "-1"), Map.of()));
+                .allow(ID, TopicConfigs.logOptions(Map.of("cleanup.policy", policy, "retention.ms", "-1"), Map.of()));
         assertCleanedUpTo(0);
         table.cleaning().allow(ID, week);
         table.cleaning().suspend(ID);
         assertCleanedUpTo(0);
         table.cleaning().allow(ID, week);
         assertCleanedUpTo(1);
+        assertThat(table.cleanables()).hasSize(week.compaction().enabled() ? 1 : 0);
     }
 
     private void assertCleanedUpTo(long offset) throws Exception {
-        assertThat(table.cleanables().get(0).bound().getAsLong()).isEqualTo(offset);
+        assertThat(table.cleanables()).allMatch(log -> log.bound().getAsLong() == offset);
         table.retain(TimeUnit.DAYS.toMillis(30));
         assertThat(get(partition(0).advanceStart(0)).startOffset()).isEqualTo(offset);
     }

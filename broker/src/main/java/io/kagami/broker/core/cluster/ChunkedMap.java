@@ -13,6 +13,7 @@ import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.BiConsumer;
 
 /**
  * An immutable hash trie whose leaves are small maps, the chunks. {@link #with} and {@link #without} copy one chunk and the path to it, and
@@ -124,37 +125,45 @@ final class ChunkedMap<K, V> extends AbstractMap<K, V> {
         return newSize == 0 ? empty() : new ChunkedMap<>(null, copy, newSize);
     }
 
-    /** The keys whose values differ. Nodes that both maps share are skipped. */
-    static <K, V> List<K> changedKeys(Map<K, V> before, Map<K, V> after) {
-        List<K> keys = new ArrayList<>();
+    /** Passes on the old and the new value of each key whose values differ, with null for a missing one. Nodes that both maps share are skipped. */
+    static <K, V> void forEachChange(Map<K, V> before, Map<K, V> after, BiConsumer<V, V> action) {
         compare(
                 before instanceof ChunkedMap<K, V> old ? old : from(before),
                 after instanceof ChunkedMap<K, V> now ? now : from(after),
                 0,
-                keys);
-        return keys;
+                action);
     }
 
-    private static <K, V> void compare(ChunkedMap<K, V> before, ChunkedMap<K, V> after, int depth, List<K> changed) {
+    private static <K, V> void compare(
+            ChunkedMap<K, V> before, ChunkedMap<K, V> after, int depth, BiConsumer<V, V> action) {
         if (before == after) {
             return;
         }
         if (before.chunk == null && after.chunk == null) {
             for (int i = 0; i < BRANCHES; i++) {
-                compare(before.branches.get(i), after.branches.get(i), depth + 1, changed);
+                compare(before.branches.get(i), after.branches.get(i), depth + 1, action);
             }
             return;
         }
-        before.forEach((key, value) -> {
-            if (!Objects.equals(value, after.find(key, depth))) {
-                changed.add(key);
+        int kept = 0;
+        for (Entry<K, V> entry : before.entries()) {
+            V now = after.find(entry.getKey(), depth);
+            kept += now == null ? 0 : 1;
+            if (!Objects.equals(entry.getValue(), now)) {
+                action.accept(entry.getValue(), now);
             }
-        });
-        after.forEach((key, value) -> {
-            if (before.find(key, depth) == null) {
-                changed.add(key);
+        }
+        if (kept < after.size) {
+            for (Entry<K, V> entry : after.entries()) {
+                if (before.find(entry.getKey(), depth) == null) {
+                    action.accept(null, entry.getValue());
+                }
             }
-        });
+        }
+    }
+
+    private Set<Entry<K, V>> entries() {
+        return chunk == null ? entrySet() : chunk.entrySet();
     }
 
     @Override

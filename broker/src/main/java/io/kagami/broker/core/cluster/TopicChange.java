@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -11,10 +12,9 @@ import java.util.List;
 public record TopicChange(TopicImage before, TopicImage after) {
     /** In no particular order. For two states of one metadata log, the cost follows the size of the change rather than the number of topics. */
     public static List<TopicChange> between(ClusterImage before, ClusterImage after) {
-        return ChunkedMap.changedKeys(before.topics(), after.topics()).stream()
-                .map(name -> new TopicChange(
-                        before.topics().get(name), after.topics().get(name)))
-                .toList();
+        List<TopicChange> changes = new ArrayList<>();
+        ChunkedMap.forEachChange(before.topics(), after.topics(), (old, now) -> changes.add(new TopicChange(old, now)));
+        return changes;
     }
 
     /** The topics that are gone. A node that catches up from a snapshot can see a deletion and a creation under the same name in one step. */

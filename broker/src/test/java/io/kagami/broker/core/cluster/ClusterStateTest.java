@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
@@ -439,8 +440,11 @@ class ClusterStateTest {
                 map = map.with(key, "v" + i);
                 model.put(key, "v" + i);
             }
-            assertThat(ChunkedMap.changedKeys(last, map))
-                    .isEqualTo(last.containsKey(key) || map.containsKey(key) ? List.of(key) : List.of());
+            assertThat(changes(last, map))
+                    .isEqualTo(
+                            last.containsKey(key) || map.containsKey(key)
+                                    ? List.of(last.get(key) + " to " + map.get(key))
+                                    : List.of());
             if (i == 2500) {
                 before = map;
                 beforeModel = Map.copyOf(model);
@@ -449,5 +453,20 @@ class ClusterStateTest {
         assertThat(map).isEqualTo(model).hasSameSizeAs(model);
         assertThat(before).isEqualTo(beforeModel);
         assertThat(map.get(null)).isNull();
+        List<String> expected = new ArrayList<>();
+        for (int key = 0; key < 700; key++) {
+            if (!Objects.equals(beforeModel.get(key), model.get(key))) {
+                expected.add(beforeModel.get(key) + " to " + model.get(key));
+            }
+        }
+        assertThat(changes(before, map)).containsExactlyInAnyOrderElementsOf(expected);
+        assertThat(changes(ChunkedMap.empty(), map)).hasSize(model.size());
+        assertThat(changes(map, ChunkedMap.empty())).hasSize(model.size());
+    }
+
+    private static List<String> changes(Map<Integer, String> before, Map<Integer, String> after) {
+        List<String> changes = new ArrayList<>();
+        ChunkedMap.forEachChange(before, after, (old, now) -> changes.add(old + " to " + now));
+        return changes;
     }
 }
