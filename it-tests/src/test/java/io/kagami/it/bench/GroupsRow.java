@@ -158,7 +158,7 @@ record GroupsRow(int groups) implements Row {
                         String.valueOf(groups * PARTITIONS).equals(note.values().get("offsets")));
     }
 
-    /** Returns the seconds that a drain takes, and checks that its receipt has every offset. */
+    /** Returns the seconds that a drain takes, and checks that its receipt lists or counts every offset. */
     private double drain(Wire wire) {
         long began = System.nanoTime();
         MirrorResponse stop = wire.mirrors(
@@ -170,10 +170,14 @@ record GroupsRow(int groups) implements Row {
                 PrivateApi.READ_MIRROR_LEDGER,
                 new ReadMirrorLedgerRequest(true, "bench", List.of(), 0),
                 ReadMirrorLedgerResponse.class);
-        long offsets = Pattern.compile("\"offset\": ?0")
-                .matcher(String.join("", receipts.texts()))
+        String json = String.join("", receipts.texts());
+        long listed = Pattern.compile("\"offset\": ?0").matcher(json).results().count();
+        long omitted = Pattern.compile("\"groupsOmitted\": ?(\\d+)")
+                .matcher(json)
                 .results()
-                .count();
+                .mapToLong(match -> Long.parseLong(match.group(1)))
+                .sum();
+        long offsets = listed + omitted;
         if (offsets != (long) groups * PARTITIONS) {
             throw new IllegalStateException("the receipt has " + offsets + " offsets: " + stop);
         }

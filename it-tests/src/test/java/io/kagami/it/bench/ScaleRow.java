@@ -25,7 +25,9 @@ record ScaleRow(int mirrorPartitions, boolean scripted) implements Row {
     /** On two slow cores, the JIT compiler works this long on what the start has queued. */
     private static final Duration SETTLE = Duration.ofSeconds(20);
 
-    private static final Duration IDLE = Duration.ofSeconds(10);
+    /** Includes one round of each sync. */
+    private static final Duration IDLE = Duration.ofSeconds(60);
+
     private static final int TOPICS_PER_REQUEST = 100;
 
     @Override

@@ -96,7 +96,10 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
                 nodes.stream().map(KagamiServer::port).toList(),
                 nodes.stream().map(KagamiServer::pid).toList(),
                 () -> {
-                    nodes.forEach(node -> ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly));
+                    // A killed JVM writes no flight recording.
+                    if (!lab.options().profile()) {
+                        nodes.forEach(node -> ProcessHandle.of(node.pid()).ifPresent(ProcessHandle::destroyForcibly));
+                    }
                     for (KagamiServer node : nodes) {
                         node.close();
                     }
