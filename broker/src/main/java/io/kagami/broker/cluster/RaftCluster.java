@@ -217,7 +217,7 @@ public final class RaftCluster implements Cluster {
                 new RaftLoop.Host(
                         Platform.current().newMainLoop(RaftLoop.THREAD_NAME),
                         Platform.current().newLoop(RaftLoop.KEEP_ALIVE_THREAD_NAME),
-                        Platform::nanoTime,
+                        Platform.current()::monotonicNanos,
                         Platform.current().newRandom()));
         link.connect(expected, raft::receive);
         loop.await(() -> {});
