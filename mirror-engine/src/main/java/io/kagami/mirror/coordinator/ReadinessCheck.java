@@ -224,9 +224,7 @@ final class ReadinessCheck {
                 long lag = part.fetch().lag();
                 long lagMs = FailoverLag.lagMs(
                         lag,
-                        lag == 0
-                                ? part.fetch().sourceEnd().measuredAtMs()
-                                : part.fetch().caughtUpAtMs(),
+                        part.fetch().completeAtMs(),
                         mirror.executor().nowMs(),
                         2L * mirror.config().fetch().waitMs() + POLL_MARGIN_MS);
                 lagsMs.accept(lagMs);

@@ -99,7 +99,7 @@ final class Restores {
         }
         long sinceMs = mirror.executor().nowMs() - (mirror.executor().elapsedMs() - firstSeenMs.get(topic));
         List<PartitionStatus> behind = statuses.of(topic.name()).stream()
-                .filter(part -> part.phase() != Phase.MIRRORING || part.fetch().caughtUpAtMs() < sinceMs)
+                .filter(part -> part.phase() != Phase.MIRRORING || part.fetch().completeAtMs() < sinceMs)
                 .sorted(Comparator.comparing(part -> !hasFailed(part)))
                 .toList();
         return behind.stream()

@@ -7,7 +7,7 @@ import io.kagami.protocol.status.Notice;
  *
  * @param mirroredEnd the destination's high watermark, or the offset after a quarantined batch that follows it
  * @param lag known only while a live connection confirms the source's end offset
- * @param caughtUpAtMs when the destination's committed log last had every record of the source
+ * @param caughtUpAtMs when a fetch response last showed that the destination's committed log had every record of the source
  * @param responded whether a fetch response has reported the partition since it was assigned to its fetcher
  * @param servedAtMs time of the last response from a broker that serves the partition without an error
  * @param slowedBy the quota or throttle that limits its fetcher, or null
@@ -21,4 +21,9 @@ public record FetchStatus(
         long mirroredBytes,
         boolean responded,
         long servedAtMs,
-        Notice slowedBy) {}
+        Notice slowedBy) {
+    /** As {@link #caughtUpAtMs}, but it also advances for an idle partition, which fetch responses omit. */
+    public long completeAtMs() {
+        return lag == 0 ? Math.max(caughtUpAtMs, sourceEnd.measuredAtMs()) : caughtUpAtMs;
+    }
+}

@@ -22,6 +22,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Undoing a failover. Each test begins with t0 stopped at offset 30, and the group billing at offset 5. */
 class RestoreTest {
@@ -122,6 +124,23 @@ class RestoreTest {
                     .containsExactly(tuple(30L, 32L), tuple(0L, 32L));
             assertThat(codes(ok(world.operator.restore("t0")))).containsExactly(StatusCode.NOTHING_TO_RESTORE);
             world.auditor.claims().checkDrained("t0", ok(world.operator.drain("t0", 30_000)));
+        });
+    }
+
+    /** Such partitions can catch up before the coordinator first looks, and no later fetch response names them. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void topicsThatAreIdleOnTheSourceAreRestored(int nodes) {
+        MirrorWorld.simulate(1, nodes, Map.of("mirror.metadata.refresh.interval.ms", ""), started -> {
+            started.source.create("t1", 3);
+            started.configs.put("fetch.wait.max.ms", "100");
+            failOver(started, Map.of());
+            ok(world.operator.stop("t1"));
+
+            restore();
+
+            assertThat(List.of(world.topic("t0"), world.topic("t1")))
+                    .noneMatch(topic -> topic.permits().contains(Permit.RESTORE));
         });
     }
 
