@@ -133,9 +133,11 @@ class RestoreTest {
     void topicsThatAreIdleOnTheSourceAreRestored(int nodes) {
         MirrorWorld.simulate(1, nodes, Map.of("mirror.metadata.refresh.interval.ms", ""), started -> {
             started.source.create("t1", 3);
+            started.source.evictsSessions = false;
             started.configs.put("fetch.wait.max.ms", "100");
             failOver(started, Map.of());
             ok(world.operator.stop("t1"));
+            world.run(5_000);
 
             restore();
 

@@ -158,13 +158,17 @@ final class Fetches {
         return fetchVersion < 13 ? topic.setTopic(name) : topic.setTopicId(id);
     }
 
+    private boolean evicts(double probability) {
+        return source.evictsSessions && env.chance(probability);
+    }
+
     private Errors accept(FetchRequestData request) {
         if (request.sessionEpoch() <= 0) {
             session.clear();
-            sessionId = request.sessionEpoch() < 0 || env.chance(0.1) ? 0 : 1 + env.random.nextInt(1000);
+            sessionId = request.sessionEpoch() < 0 || evicts(0.1) ? 0 : 1 + env.random.nextInt(1000);
             sessionEpoch = 1;
         } else {
-            if (request.sessionId() != sessionId || env.chance(0.02)) {
+            if (request.sessionId() != sessionId || evicts(0.02)) {
                 source.sessions.remove(sessionId);
                 sessionId = -1;
                 return Errors.FETCH_SESSION_ID_NOT_FOUND;

@@ -37,6 +37,9 @@ public final class Source {
     public BiFunction<ApiMessage, ApiMessage, ApiMessage> intercept = (request, response) -> response;
     /** Whether the brokers close each new connection at once. */
     public boolean dropsConnections;
+    /** Whether fetch sessions are refused and evicted at random. The full response that follows can hide a fault in the handling of idle partitions. */
+    public boolean evictsSessions = true;
+
     /** The connections that have had a fetch session. */
     public int fetchConnections;
     /** The response to DescribeAcls. */
