@@ -20,6 +20,7 @@ record ClusterScaleRow(int partitions) implements Row {
     static final String FAILOVER_CPU = "failover CPU s";
     static final String IDLE_CPU = "idle CPU %";
 
+    private static final int RUNS_MAX = 3;
     private static final String HEAP = "2g";
     private static final Duration SETTLING = Duration.ofSeconds(45);
     /** Includes one round of each sync. */
@@ -40,10 +41,10 @@ record ClusterScaleRow(int partitions) implements Row {
         return true;
     }
 
-    /** A run takes several minutes. */
+    /** A run takes several minutes, but the CPU time of one failover varies too much for a ratio. */
     @Override
     public int runs(String system, int wanted) {
-        return 1;
+        return system.equals(Systems.KAGAMI) ? Math.min(wanted, RUNS_MAX) : 1;
     }
 
     @Override
