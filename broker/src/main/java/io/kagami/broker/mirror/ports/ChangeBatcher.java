@@ -18,7 +18,7 @@ import java.util.function.Function;
  */
 final class ChangeBatcher<T> {
     private static final int PARTITIONS_PER_LINGER_MS = 20;
-    private static final long LINGER_MAX_MS = 100;
+    private static final long LINGER_MAX_MS = 250;
 
     private record Item<T>(T value, CompletableFuture<ClusterImage> applied) {}
 
