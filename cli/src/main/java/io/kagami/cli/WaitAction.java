@@ -58,6 +58,8 @@ final class WaitAction extends MirrorAction {
                         case START -> "Started";
                         case STOP, DRAIN -> "Stopped";
                         case RESTORE -> "Restored";
+                        case PUSH -> "Pushed";
+                        case HANDOVER -> "Handed over";
                         case UNKNOWN -> "Changed";
                     });
         }

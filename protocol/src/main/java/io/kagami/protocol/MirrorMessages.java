@@ -133,7 +133,7 @@ public final class MirrorMessages {
      * @param exclude patterns taken out again
      * @param options what the operator allows beyond the usual, such as {@code truncate-local}
      * @param operationId of a start or stop; null lets the broker choose one
-     * @param timeoutMs of a drain, or null
+     * @param timeoutMs of a drain or a handover, or null
      * @param maxLagMs the lag that a check accepts, or null
      */
     public record MirrorTopicsRequest(
@@ -416,6 +416,8 @@ public final class MirrorMessages {
      * @param losses what the loss ledger has of the mirror
      * @param check null unless it was requested
      * @param health null with an error, and from a release without status codes
+     * @param pushes the topics that are pushed to the mirror's cluster, with the states of {@code PushState}. The source offsets of their partitions
+     *     are the target's, and {@code mirroredBytes} counts the pushed bytes.
      */
     public record MirrorDescription(
             String mirror,
@@ -429,7 +431,37 @@ public final class MirrorMessages {
             int retryAttemptsMax,
             List<MirrorLoss> losses,
             @Tag(0) SourceCheck check,
-            @Tag(1) MirrorHealth health) {
+            @Tag(1) MirrorHealth health,
+            @Tag(2) List<MirrorTopicDescription> pushes) {
+        public MirrorDescription(
+                String mirror,
+                short errorCode,
+                String errorMessage,
+                String sourceClusterId,
+                String sourceBootstrapServers,
+                String sourceStatus,
+                List<MirrorTopicDescription> topics,
+                List<MirrorSync> syncs,
+                int retryAttemptsMax,
+                List<MirrorLoss> losses,
+                SourceCheck check,
+                MirrorHealth health) {
+            this(
+                    mirror,
+                    errorCode,
+                    errorMessage,
+                    sourceClusterId,
+                    sourceBootstrapServers,
+                    sourceStatus,
+                    topics,
+                    syncs,
+                    retryAttemptsMax,
+                    losses,
+                    check,
+                    health,
+                    List.of());
+        }
+
         public MirrorDescription(
                 String mirror,
                 short errorCode,
@@ -500,7 +532,8 @@ public final class MirrorMessages {
                     retryAttemptsMax,
                     losses,
                     check,
-                    health);
+                    health,
+                    pushes);
         }
 
         /** With no word about what goes on beside the topics. */

@@ -6,12 +6,12 @@ import io.kagami.protocol.status.Notice;
 import java.util.HexFormat;
 
 /**
- * The state of a start, stop, drain or restore.
+ * The state of a start, stop, drain, restore, push or handover.
  *
  * @param done the topics that have completed the current state; at the end, those that have succeeded
  * @param idleMs since the last progress
  * @param result null until the operation has ended, and in a listing
- * @param waitingFor what a drain waits for, or null
+ * @param waitingFor what a drain or a handover waits for, or null
  */
 public record MirrorOperation(
         String id,
@@ -31,6 +31,8 @@ public record MirrorOperation(
         STOP,
         DRAIN,
         RESTORE,
+        PUSH,
+        HANDOVER,
         UNKNOWN
     }
 
@@ -47,6 +49,12 @@ public record MirrorOperation(
         STOPPING,
         /** Waits until the topics have caught up, and their configs and group offsets are reset. */
         RESTORING,
+        /** Salvages, creates and configures the topics on the target of a push. */
+        PREPARING,
+        /** Compares the pushed records while the topics are still writable. */
+        COMPARING,
+        /** The topics are read-only: pushes and compares the rest, commits the group offsets and restores the configs. */
+        HANDING_OVER,
         SUCCEEDED,
         /** For at least one topic. */
         FAILED,
@@ -61,10 +69,11 @@ public record MirrorOperation(
             return !isFinal()
                     && (next == this
                             || switch (next) {
-                                case STARTING -> this == CHECKING;
+                                case STARTING, PREPARING, COMPARING -> this == CHECKING;
+                                case HANDING_OVER -> this == COMPARING;
                                 case DRAINING -> this == CHECKING || this == SYNCING;
                                 case SYNCING -> this == DRAINING;
-                                case STOPPING -> this != STARTING && this != RESTORING;
+                                case STOPPING -> this == CHECKING || this == DRAINING || this == SYNCING;
                                 case RESTORING -> this == STARTING;
                                 case SUCCEEDED, FAILED -> true;
                                 case CHECKING, UNKNOWN -> false;

@@ -71,7 +71,9 @@ public enum PrivateApi {
     DESCRIBE_MIRROR_OPERATIONS(10022, 0, DescribeMirrorOperationsRequest.class, DescribeMirrorOperationsResponse.class),
     RESTORE_MIRROR_TOPICS(10023, 0, MirrorTopicsRequest.class, MirrorResponse.class),
     APPLY_CLUSTER_MIRRORS(10024, 0, ApplyClusterMirrorsRequest.class, ApplyClusterMirrorsResponse.class),
-    ACKNOWLEDGE_MIRROR_LEDGER(10025, 0, AcknowledgeMirrorLedgerRequest.class, AcknowledgeMirrorLedgerResponse.class);
+    ACKNOWLEDGE_MIRROR_LEDGER(10025, 0, AcknowledgeMirrorLedgerRequest.class, AcknowledgeMirrorLedgerResponse.class),
+    PUSH_MIRROR_TOPICS(10026, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    HAND_OVER_MIRROR_TOPICS(10027, 0, MirrorTopicsRequest.class, MirrorResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 
@@ -120,6 +122,10 @@ public enum PrivateApi {
 
     /** Whether the response waits for a {@link MirrorOperation}. */
     public static boolean isOperation(short key) {
-        return key == START_MIRROR_TOPICS.key || key == STOP_MIRROR_TOPICS.key || key == RESTORE_MIRROR_TOPICS.key;
+        return key == START_MIRROR_TOPICS.key
+                || key == STOP_MIRROR_TOPICS.key
+                || key == RESTORE_MIRROR_TOPICS.key
+                || key == PUSH_MIRROR_TOPICS.key
+                || key == HAND_OVER_MIRROR_TOPICS.key;
     }
 }

@@ -4,6 +4,7 @@ import io.kagami.broker.api.mirrors.CommandTable;
 import io.kagami.broker.api.mirrors.InspectionHandler;
 import io.kagami.broker.api.mirrors.LedgerHandler;
 import io.kagami.broker.api.mirrors.MirrorHandler;
+import io.kagami.broker.api.mirrors.PushHandler;
 import io.kagami.broker.api.mirrors.StateHandler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
@@ -216,6 +217,7 @@ public final class BrokerMirrors implements AutoCloseable {
     public CommandTable.Handlers handlers(ConfigAdmission admission, List<InspectionHandler.LazyTopic> lazyTopics) {
         return new CommandTable.Handlers(
                 new MirrorHandler(cluster, engine, engine, admission),
+                new PushHandler(cluster, engine),
                 new InspectionHandler(
                         cluster, lazyTopics, engine, inspections, admission, partitions::fullDisks, verifier::verify),
                 new LedgerHandler(cluster, ledger),

@@ -97,7 +97,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             case START -> new StartCommand(mirror, source, leaders, starter, syncs.failoverChanges(), operation);
             case RESTORE -> new RestoreCommand(mirror, starter, syncs.failoverChanges(), restores, operation);
             case STOP, DRAIN -> stops.command(operation);
-            case UNKNOWN ->
+            case PUSH, HANDOVER, UNKNOWN ->
                 throw new Refused(
                         Errors.UNSUPPORTED_VERSION.code(),
                         "The mirror's coordinator does not support this operation. Finish the upgrade of all nodes.");

@@ -363,7 +363,8 @@ final class Receipts {
                 groups.rows(),
                 differences(topic, starts),
                 groups.omitted(),
-                offsetsAgeMs(List.of(topic)));
+                offsetsAgeMs(List.of(topic)),
+                false);
     }
 
     /**

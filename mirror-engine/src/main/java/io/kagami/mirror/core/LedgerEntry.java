@@ -42,7 +42,9 @@ public record LedgerEntry(
         /** A group's committed offset was above a cut. */
         GROUP_REWOUND,
         /** Of an entry before it: nothing was cut, the records are still here. */
-        CUT_CALLED_OFF
+        CUT_CALLED_OFF,
+        /** Records that only the target of a push had, saved before its topic was recreated. */
+        TARGET_SALVAGED
     }
 
     /** What takes this entry back. */

@@ -18,6 +18,12 @@ public enum Permit {
     RECOVER("recover"),
     /** Marks a topic from the start of a restore to its end, also through a pause or a recover. It is not a command option. */
     RESTORE("restore"),
+    /** A push may salvage, delete and create a target topic that it cannot continue. */
+    RECREATE("recreate"),
+    /** End a push without a handover. */
+    OFF("off"),
+    /** Marks a topic that is mirrored again after a handover, and copies the pushed records back. It is not a command option. */
+    HANDOVER("handover"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 

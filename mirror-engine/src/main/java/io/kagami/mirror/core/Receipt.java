@@ -11,6 +11,8 @@ import org.apache.kafka.common.Uuid;
  * @param differences partitions, group offsets and configs that differ from the source's, or are not known to be equal
  * @param groupsOmitted the number of rows that {@code groups} lacks; see {@link ReceiptGroups}
  * @param offsetsAgeMs since all group offsets were last synced; null if the mirror syncs none, or an earlier release wrote the receipt
+ * @param handover whether the topic was handed over to the mirror's cluster instead. The end offsets are then those of both clusters, and the group
+ *     offsets are the target's.
  */
 public record Receipt(
         String mirror,
@@ -25,7 +27,8 @@ public record Receipt(
         List<GroupReceipt> groups,
         List<String> differences,
         int groupsOmitted,
-        Long offsetsAgeMs) {
+        Long offsetsAgeMs,
+        boolean handover) {
     public Receipt(
             String mirror,
             String topic,
@@ -52,7 +55,8 @@ public record Receipt(
                 groups,
                 differences,
                 groupsOmitted,
-                null);
+                null,
+                false);
     }
 
     /** The same receipt with all group offsets omitted, which is small enough to stay in memory. */
@@ -70,7 +74,8 @@ public record Receipt(
                 List.of(),
                 differences,
                 groupsOmitted + groups.size(),
-                offsetsAgeMs);
+                offsetsAgeMs,
+                handover);
     }
 
     /**

@@ -92,6 +92,18 @@ public enum Remedy {
     AWAIT_RESTORE(
             "It continues while the topic is mirrored: repeat the restore to wait for it, or fail over with --force"),
     DELETE_TOPIC("To mirror the source topic, delete the destination topic first (kafka-topics --delete)"),
+    RECREATE_TARGET(
+            "Stop the writers on the target, then use kagami mirrors push with --recreate, which salvages the target's own records and copies the topic again",
+            "push {mirror} --topics {topic} --recreate"),
+    EXPORT("Copy the topic with kagami storage export, and push from there"),
+    ALLOW_ON_TARGET("Add these ACLs on the target", "recover {mirror} --topics {topic}"),
+    STOP_WRITERS("Stop them, and let their transactions end"),
+    PUSH_AGAIN("Use kagami mirrors recover to push those offsets again", "recover {mirror} --topics {topic}"),
+    PUSH_FIRST("Use kagami mirrors push first"),
+    END_PUSH("Hand it over, or end the push with kagami mirrors push and --off"),
+    HAND_OVER_AGAIN("Fix the cause, then repeat the handover, if necessary with a longer --timeout"),
+    AWAIT_HANDOVER(
+            "Repeat the handover to wait for it. If the target is lost, kagami mirrors push with --off --force makes the topic writable again"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");
 
     private final String template;

@@ -363,7 +363,82 @@ public enum StatusCode {
     NOT_DRAINED("the topic was not drained within {seconds} s and is still mirrored: {reason}", Remedy.DRAIN_AGAIN),
     STOPPED_FIRST("the topic was not drained because another command stopped it first; see its receipt"),
     SUPERSEDED("the topic was changed after this operation began", Remedy.REPEAT),
-    OPERATION_EXPIRED("the operation expired before it changed this topic", Remedy.REPEAT);
+    OPERATION_EXPIRED("the operation expired before it changed this topic", Remedy.REPEAT),
+
+    // The plan of a push
+    PUSH_CREATES("the topic is created on the target, with {partitions} partitions and replication factor {replicas}"),
+    PUSH_RECREATES(
+            "the target's own records are salvaged, and then its topic is deleted and created again, because {reason}"),
+    PUSH_SALVAGED("{records} records that only the target had are in salvage files", Remedy.READ_LEDGER),
+    PUSH_ADDS_PARTITIONS("the target's topic grows from {target} to {partitions} partitions"),
+    PUSH_BACKLOG("{offsets} offsets are to be pushed, about {megabytes} MB"),
+    PUSH_ADVANCES(
+            "{offsets} offsets below the log start are filled and deleted on the target, which costs it about {seconds} s of CPU time and {megabytes} MB; keep its consumers away until then"),
+    PUSH_HOLES(
+            "about {offsets} offsets without a visible record, in {runs} runs, become transaction markers, which costs the target about {seconds} s of CPU time and {megabytes} MB, and two round trips per run"),
+    PUSH_CONFIGS("until the handover, the target's topic has {configs}"),
+    PUSH_HISTORY_DELETED(
+            "the target has deleted older records that this cluster still has, in partition {partitions}; only --recreate copies them"),
+    PUSH_RECENT_WRITERS("the producer IDs {producers} have recently written to the target's topic"),
+    ALREADY_PUSHED("the topic is already pushed"),
+    PUSH_PENDING("the change is recorded, but the target's configs are not set yet: {reason}"),
+
+    // Refusals of a push
+    PUSH_OF_READ_ONLY("the topic is read-only on this cluster; drain it or fail it over first"),
+    TOPIC_PUSHED("the topic is pushed by mirror {mirror}", Remedy.END_PUSH),
+    NOT_PUSHED("the topic is not pushed by this mirror", Remedy.PUSH_FIRST),
+    PUSH_UNSUPPORTED("a push needs Apache Kafka 2.8 or later, and message format 2: {reason}"),
+    PUSH_DENIED("the target denies the mirror's principal {operations} on {resource}", Remedy.ALLOW_ON_TARGET),
+    PUSH_ACTIVE_WRITERS(
+            "producers are still writing to the target's partition {partitions}< (producer IDs {producers})>",
+            Remedy.STOP_WRITERS),
+    PUSH_TAIL("the target has a tail that this cluster never had, in partition {partitions}", Remedy.RECREATE_TARGET),
+    PUSH_TOMBSTONES_GONE(
+            "compaction has removed tombstones that the target lacks, so deleted keys would return in partition {partitions}",
+            Remedy.RECREATE_TARGET),
+    PUSH_MORE_PARTITIONS(
+            "the topic has {target} partitions on the target and {partitions} on this cluster; add the missing ones on this cluster first"),
+    PUSH_START_TOO_HIGH(
+            "partition {partition} starts {offsets} offsets above the target's end, and a push fills at most {limit}",
+            Remedy.EXPORT),
+    PUSH_TOO_SPARSE(
+            "partition {partition} has about {offsets} offsets without a visible record, and a push fills at most {limit}",
+            Remedy.EXPORT),
+
+    // Failures and delays of a pushed partition
+    PUSH_FOREIGN_WRITE(
+            "another producer, with ID {producerId}, has written to the target at offset {offset}",
+            Remedy.RECREATE_TARGET),
+    PUSH_DIFFERS("the target differs from this cluster at offset {offset}: {reason}", Remedy.RECREATE_TARGET),
+    PUSH_TARGET_REPLACED("the topic was deleted or recreated on the target", Remedy.RECREATE_TARGET),
+    PUSH_TARGET_TRUNCATED(
+            "the target has lost acknowledged records: its end offset fell from {previous} to {offset}",
+            Remedy.PUSH_AGAIN),
+    PUSH_REJECTED("the target rejects the batch at offset {offset} with {error}< ({detail})>", Remedy.RECOVER),
+    PUSH_UNREADABLE("the batch at offset {offset} cannot be pushed: {reason}", Remedy.RECOVER),
+    PUSH_FENCING("waiting up to {seconds} s, because an unanswered write may still reach the target"),
+    PUSH_RETRYING("the push is retrying: {reason}"),
+    PUSH_OPEN_TRANSACTION("waiting for the transaction that is open at offset {offset}"),
+    PUSH_SKIPPED("{offsets} offsets were deleted on this cluster before they were pushed"),
+    PUSH_FAILED("the push has failed for {partitions}: {reason}"),
+
+    // Handovers
+    HANDED_OVER(
+            "the visible records are equal, and the offsets of {groups} groups are on the target; restart the topic's clients there"),
+    HANDOVER_CONFIGS("the target's topic gets {configs}"),
+    HANDOVER_LAG("{offsets} offsets are not pushed and compared yet< ({reason})>"),
+    HANDOVER_ACTIVE_GROUPS("the groups {groups} still have members on this cluster", Remedy.STOP_CONSUMERS),
+    HANDOVER_COMMIT_FAILED("the offsets of group {group} cannot be committed on the target: {reason}"),
+    HANDOVER_KEEPS_OFFSETS("the groups {groups} have stayed on the target, and keep their offsets there"),
+    HANDOVER_SKIPS_GROUPS(
+            "the offsets of the groups {groups} are not committed on the target, because the mirror's filters exclude them"),
+    HANDOVER_RUNNING("a handover of the topic is running; wait for it, or cancel it with kagami mirrors pause"),
+    NOT_HANDED_OVER(
+            "the topic was not handed over within {seconds} s, and is writable on this cluster: {reason}",
+            Remedy.HAND_OVER_AGAIN),
+    HANDOVER_PENDING(
+            "the handover has not finished, and the topic is read-only on this cluster: {reason}",
+            Remedy.AWAIT_HANDOVER);
 
     private static final Map<String, StatusCode> BY_NAME =
             Stream.of(values()).collect(Collectors.toMap(Enum::name, code -> code));

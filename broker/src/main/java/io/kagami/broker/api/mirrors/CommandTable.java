@@ -52,6 +52,7 @@ public final class CommandTable {
     /** The objects whose methods the table names. */
     public record Handlers(
             MirrorHandler mirrors,
+            PushHandler pushes,
             InspectionHandler inspections,
             LedgerHandler ledger,
             StateHandler states,
@@ -100,6 +101,10 @@ public final class CommandTable {
                 watched(onMirror(ALTER), "mirror.stop", on(MirrorTopicsRequest.class, to.mirrors::stop));
             case RESTORE_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.restore", on(MirrorTopicsRequest.class, to.mirrors::restore));
+            case PUSH_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.push", withAccess(MirrorTopicsRequest.class, to.pushes::push));
+            case HAND_OVER_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.handover", withAccess(MirrorTopicsRequest.class, to.pushes::handOver));
             case PAUSE_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.pause", on(MirrorTopicsRequest.class, to.mirrors::pause));
             case RESUME_MIRROR_TOPICS ->

@@ -132,19 +132,23 @@ public final class MirrorHandler {
     CompletionStage<MirrorResponse> stop(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(
                 PrivateApi.STOP_MIRROR_TOPICS, request.normalized(), Permit.FORCE, Permit.DRAIN, Permit.DRY_RUN);
-        long timeoutMs = timeoutMs(request);
+        long timeoutMs = validTimeout(timeoutMs(request));
+        TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
+        return coordinators.run(request.mirror(), OperationRequest.stop(operationId(request), selection, timeoutMs));
+    }
+
+    static long validTimeout(long timeoutMs) {
         require(
                 timeoutMs >= 0 && timeoutMs <= TIMEOUT_MS_MAX,
                 "The timeout must be between 0 and " + TIMEOUT_MS_MAX + " ms.");
-        TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
-        return coordinators.run(request.mirror(), OperationRequest.stop(operationId(request), selection, timeoutMs));
+        return timeoutMs;
     }
 
     static long timeoutMs(MirrorTopicsRequest drain) {
         return Objects.requireNonNullElse(drain.normalized().timeoutMs(), Drain.WAIT_MS);
     }
 
-    private static String operationId(MirrorTopicsRequest request) {
+    static String operationId(MirrorTopicsRequest request) {
         String id = Objects.requireNonNullElseGet(request.operationId(), MirrorOperation::newId);
         require(
                 id.matches("[\\w-]{1,64}"),
@@ -158,12 +162,12 @@ public final class MirrorHandler {
                 .thenApply(operations -> new DescribeMirrorOperationsResponse((short) 0, null, operations));
     }
 
-    private static Set<Permit> validate(PrivateApi api, MirrorTopicsRequest request, Permit... possible) {
+    static Set<Permit> validate(PrivateApi api, MirrorTopicsRequest request, Permit... possible) {
         require(!request.topics().isEmpty(), "No topics were specified: pass topic names, patterns or all.");
         return permits(api, request.options(), Set.of(possible));
     }
 
-    private static void require(boolean valid, String otherwise) {
+    static void require(boolean valid, String otherwise) {
         if (!valid) {
             throw new Refused(Errors.INVALID_REQUEST.code(), otherwise);
         }

@@ -111,6 +111,9 @@ public final class LedgerJson {
         map.put("stoppedAtMs", receipt.stoppedAtMs());
         map.put("drained", receipt.drained());
         map.put("forced", receipt.forced());
+        if (receipt.handover()) {
+            map.put("handover", true);
+        }
         map.put(
                 "partitions",
                 receipt.partitions().stream().map(LedgerJson::partition).toList());
@@ -235,7 +238,8 @@ public final class LedgerJson {
                                         g.has("difference") ? GroupDifference.valueOf(g.text("difference")) : null)),
                         in.texts("differences"),
                         in.has("groupsOmitted") ? in.integer("groupsOmitted") : 0,
-                        in.has("offsetsAgeMs") ? in.number("offsetsAgeMs") : null));
+                        in.has("offsetsAgeMs") ? in.number("offsetsAgeMs") : null,
+                        in.has("handover") && in.flag("handover")));
     }
 
     private static PartitionReceipt readPartition(Fields in) {

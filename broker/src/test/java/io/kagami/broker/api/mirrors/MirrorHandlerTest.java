@@ -148,7 +148,10 @@ class MirrorHandlerTest {
         cluster = RaftCluster.start(directory, 1, null, InstantSource.system(), failure -> {});
         MirrorHandler handler = new MirrorHandler(cluster, engine, engine, Admissions.in(directory));
         commands = new CommandTable(
-                cluster, unwatched -> unwatched, "TEST", new CommandTable.Handlers(handler, null, null, null, null));
+                cluster,
+                unwatched -> unwatched,
+                "TEST",
+                new CommandTable.Handlers(handler, null, null, null, null, null));
     }
 
     @AfterEach
