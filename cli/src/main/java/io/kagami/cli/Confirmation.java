@@ -41,6 +41,9 @@ final class Confirmation {
             return Optional.of(CompletableFuture.supplyAsync(() -> request.apply(wire), Tasks.blocking("preview"))
                     .get(limit.toMillis(), TimeUnit.MILLISECONDS));
         } catch (ExecutionException e) {
+            if (e.getCause() instanceof Refused unknown && Wire.isUnsupported(unknown)) {
+                throw unknown;
+            }
             reason = e.getCause() instanceof Refused refused
                     ? refused.getMessage()
                     : e.getCause().toString();

@@ -5,6 +5,7 @@ import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -22,7 +23,7 @@ import picocli.CommandLine.Parameters;
         customSynopsis = "kagami mirrors delete NAME [OPTIONS]",
         description = {
             "Delete a mirror whose topics are all stopped.",
-            "The topics, their records and their failover reports are kept."
+            "No topic may be pushed. The topics, their records and their failover reports are kept."
         },
         footer = {"  kagami mirrors delete prod"})
 final class DeleteAction extends MirrorAction {
@@ -61,10 +62,17 @@ final class DeleteAction extends MirrorAction {
     }
 
     private MirrorResponse forecast(Wire wire) {
+        MirrorDescription described = wire.describeMirrors(List.of(mirror)).get(0);
+        if (!described.pushes().isEmpty()) {
+            return notEmpty(
+                    "end the push of these topics first, with kagami mirrors push and --off",
+                    described.pushes().stream()
+                            .map(MirrorTopicDescription::topic)
+                            .toList());
+        }
         List<String> active = new ArrayList<>();
         List<TopicResult> kept = new ArrayList<>();
-        for (MirrorTopicDescription topic :
-                wire.describeMirrors(List.of(mirror)).get(0).topics()) {
+        for (MirrorTopicDescription topic : described.topics()) {
             if (topic.desiredState().equals("STOPPED")
                     && topic.partitions().stream()
                             .allMatch(partition -> partition.state().equals("STOPPED"))) {
@@ -76,11 +84,15 @@ final class DeleteAction extends MirrorAction {
         }
         return active.isEmpty()
                 ? new MirrorResponse((short) 0, null, kept, List.of())
-                : new MirrorResponse(
-                        MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code(),
-                        "cannot be deleted; stop these topics first: "
-                                + (hasFixedLayout() || json ? String.join(", ", active) : TopicNotes.names(active)),
-                        List.of(),
-                        List.of());
+                : notEmpty("stop these topics first", active);
+    }
+
+    private MirrorResponse notEmpty(String remedy, List<String> topics) {
+        return new MirrorResponse(
+                MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code(),
+                "cannot be deleted; " + remedy + ": "
+                        + (hasFixedLayout() || json ? String.join(", ", topics) : TopicNotes.names(topics)),
+                List.of(),
+                List.of());
     }
 }

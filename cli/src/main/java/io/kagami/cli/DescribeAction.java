@@ -3,10 +3,12 @@ package io.kagami.cli;
 import io.kagami.cli.manifest.ManifestWriter;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
 import io.kagami.cli.wire.StoredMirrors;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.PushState;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -69,7 +71,8 @@ final class DescribeAction extends MirrorAction {
         try (Wire wire = connect()) {
             List<MirrorDescription> mirrors = wire.describeMirrors(names);
             if (json) {
-                printJson(MirrorRows.describeJson(mirrors, MirrorRows.rows(MirrorRows.only(mirrors, shown, failed))));
+                List<MirrorDescription> selected = MirrorRows.only(mirrors, shown, failed);
+                printJson(MirrorRows.describeJson(selected, MirrorRows.rows(selected)));
             } else if (mirrors.isEmpty()) {
                 screen.err().println("No mirrors at " + wire.address() + ".");
             } else {
@@ -95,12 +98,13 @@ final class DescribeAction extends MirrorAction {
     private void printTopics(List<MirrorDescription> mirrors, Predicate<String> shown) {
         List<MirrorDescription> selected = MirrorRows.only(mirrors, shown, failed);
         List<MirrorRows.Row> rows = MirrorRows.rows(selected);
-        if (rows.isEmpty()) {
+        PushRows pushes = new PushRows(selected);
+        if (rows.isEmpty() && pushes.isEmpty()) {
             screen.err().println(failed ? noneFailed(MirrorRows.only(mirrors, shown, false)) : noTopics());
-        } else if (failed) {
-            print(MirrorRows.failed(rows).lines());
-        } else if (byPartition || !screen.live()) {
-            print(MirrorRows.describe(rows).lines());
+        } else if (failed || byPartition || !screen.live()) {
+            print(Table.stack(
+                    failed ? MirrorRows.failed(rows) : MirrorRows.describe(rows),
+                    failed ? pushes.failures() : pushes.offsets()));
         } else {
             int rowsEach = (screen.size().get().rows() - RESERVED_ROWS) / selected.size();
             selected.forEach(each -> print(new MirrorSummary(each).lines(screen, rowsEach)));
@@ -122,7 +126,8 @@ final class DescribeAction extends MirrorAction {
     /** A partition whose leader does not respond may have failed too. */
     private static String noneFailed(List<MirrorDescription> mirrors) {
         boolean allKnown = MirrorRows.rows(mirrors).stream()
-                .noneMatch(row -> row.partition().state().equals("UNKNOWN"));
+                        .noneMatch(row -> row.partition().state().equals("UNKNOWN"))
+                && !new PushRows(mirrors).has(PushState.UNKNOWN);
         return allKnown ? "No failed partitions." : "No partition is known to have failed, but some are UNKNOWN.";
     }
 }

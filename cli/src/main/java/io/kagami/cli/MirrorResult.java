@@ -4,6 +4,7 @@ import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LossTable;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.PlanLines;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Refused;
@@ -21,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -28,15 +30,26 @@ import java.util.stream.Stream;
  *
  * @param wholeMirror the command is about the mirror itself, not about topics
  * @param everyTopic print a line for each topic instead of a summary
+ * @param plan the causes are those of a push or handover
  */
 record MirrorResult(
-        Screen screen, String mirror, boolean json, boolean wholeMirror, boolean dryRun, boolean everyTopic) {
+        Screen screen,
+        String mirror,
+        boolean json,
+        boolean wholeMirror,
+        boolean dryRun,
+        boolean everyTopic,
+        boolean plan) {
     static MirrorResult ofMirror(MirrorAction action, String mirror, boolean dryRun) {
-        return new MirrorResult(action.screen, mirror, action.json, true, dryRun, action.hasFixedLayout());
+        return new MirrorResult(action.screen, mirror, action.json, true, dryRun, action.hasFixedLayout(), false);
     }
 
     static MirrorResult ofTopics(MirrorAction action, String mirror, boolean dryRun) {
-        return new MirrorResult(action.screen, mirror, action.json, false, dryRun, action.hasFixedLayout());
+        return new MirrorResult(action.screen, mirror, action.json, false, dryRun, action.hasFixedLayout(), false);
+    }
+
+    MirrorResult asPlan() {
+        return new MirrorResult(screen, mirror, json, wholeMirror, dryRun, everyTopic, true);
     }
 
     /** Returns the exit code. */
@@ -61,7 +74,9 @@ record MirrorResult(
                     .forEach(screen.out()::println);
             losses(done).orElseGet(() -> notes(done)).forEach(screen.out()::println);
         } else if (!json && ok) {
-            screen.err().println("No topic matches; none was " + lowerCase + " in mirror " + mirror + ".");
+            screen.err()
+                    .println("No topic matches; none was " + (plan ? "changed" : lowerCase) + " in mirror " + mirror
+                            + ".");
         }
         return ok ? Shell.DONE : Shell.FAILED;
     }
@@ -112,7 +127,7 @@ record MirrorResult(
 
     /** Replaces the notes of a failover when there are too many, because the first few could omit the largest loss. */
     private Optional<List<String>> losses(List<TopicResult> done) {
-        if (everyTopic || done.stream().anyMatch(topic -> topic.loss() == null)) {
+        if (everyTopic || plan || done.stream().anyMatch(topic -> topic.loss() == null)) {
             return Optional.empty();
         }
         TopicNotes notes = new TopicNotes();
@@ -149,8 +164,11 @@ record MirrorResult(
                     .toList();
         }
         TopicNotes notes = new TopicNotes();
-        topics.forEach(topic -> texts.apply(topic).forEach(text -> notes.add(topic.topic(), text)));
-        return notes.lines(prefix);
+        Map<Boolean, List<TopicResult>> planned = topics.collect(
+                Collectors.partitioningBy(topic -> plan && !topic.causes().isEmpty()));
+        planned.get(false).forEach(topic -> texts.apply(topic).forEach(text -> notes.add(topic.topic(), text)));
+        return Stream.concat(PlanLines.of(planned.get(true), prefix).stream(), notes.lines(prefix).stream())
+                .toList();
     }
 
     private String sentence(String verb, List<TopicResult> done) {

@@ -58,15 +58,20 @@ final class MirrorRows {
     static List<MirrorDescription> only(List<MirrorDescription> mirrors, Predicate<String> wanted, boolean failedOnly) {
         return mirrors.stream()
                 .map(mirror -> mirror.with(
-                        mirror.errorMessage(),
-                        mirror.topics().stream()
-                                .filter(topic -> wanted.test(topic.topic()))
-                                .map(topic -> failedOnly ? failedOf(topic) : topic)
-                                .filter(topic ->
-                                        !failedOnly || !topic.partitions().isEmpty())
-                                .toList(),
-                        mirror.syncs(),
-                        null))
+                                mirror.errorMessage(),
+                                select(mirror.topics(), wanted, failedOnly),
+                                mirror.syncs(),
+                                null)
+                        .withPushes(select(mirror.pushes(), wanted, failedOnly)))
+                .toList();
+    }
+
+    private static List<MirrorTopicDescription> select(
+            List<MirrorTopicDescription> topics, Predicate<String> wanted, boolean failedOnly) {
+        return topics.stream()
+                .filter(topic -> wanted.test(topic.topic()))
+                .map(topic -> failedOnly ? failedOf(topic) : topic)
+                .filter(topic -> !failedOnly || !topic.partitions().isEmpty())
                 .toList();
     }
 
@@ -183,6 +188,7 @@ final class MirrorRows {
                             .filter(row -> row.mirror().equals(mirror.mirror()))
                             .map(MirrorRows::json)
                             .toList());
+            map.put("pushes", new PushRows(List.of(mirror)).json());
             map.put("syncs", mirror.syncs().stream().map(MirrorRows::json).toList());
             Map<String, Object> losses = new LinkedHashMap<>();
             mirror.losses().forEach(loss -> losses.put(loss.kind(), loss.entries()));
@@ -267,6 +273,7 @@ final class MirrorRows {
         oldEnds(mirror).ifPresent(remarks::add);
         remarks.addAll(leftOut(mirror));
         remarks.addAll(drains(mirror));
+        remarks.addAll(new PushRows(List.of(mirror)).remarks());
         for (MirrorSync sync : mirror.syncs()) {
             if (sync.name().equals(MirrorSync.HUNG_DISKS)) {
                 remarks.add(sync.errorMessage());

@@ -42,6 +42,8 @@ final class MirrorsCommand implements Callable<Integer> {
         ACTIONS.put("receipt", ReceiptAction::new);
         ACTIONS.put("recover", RecoverAction::new);
         ACTIONS.put("restore", RestoreAction::new);
+        ACTIONS.put("push", PushAction::new);
+        ACTIONS.put("handover", HandoverAction::new);
         ACTIONS.put("delete", DeleteAction::new);
         ACTIONS.put("operations", OperationsAction::new);
         ACTIONS.put("wait", WaitAction::new);

@@ -32,6 +32,14 @@ abstract class OperationAction extends TopicsAction {
     /** What the operator must agree to; empty if the command is harmless. */
     abstract Optional<String> consequence();
 
+    String question() {
+        return "Proceed with the " + spec.name() + "?";
+    }
+
+    MirrorResult result() {
+        return MirrorResult.ofTopics(this, mirror, dryRun);
+    }
+
     MirrorTopicsRequest request(List<String> options) {
         return new MirrorTopicsRequest(
                 mirror, selection.topics(), selection.exclude(), options, MirrorOperation.newId(), null, null);
@@ -45,7 +53,7 @@ abstract class OperationAction extends TopicsAction {
     @Override
     int run() {
         selection.requireTopics();
-        MirrorResult result = MirrorResult.ofTopics(this, mirror, dryRun);
+        MirrorResult result = result();
         if (!dryRun && consequence().isPresent() && confirmation.isNeeded(this)) {
             MirrorTopicsRequest trial = request(dryRunOptions());
             Optional<MirrorResponse> preview = Confirmation.preview(
@@ -53,15 +61,15 @@ abstract class OperationAction extends TopicsAction {
                     failsOver() ? FAILOVER_PREVIEW_TIME : Confirmation.PREVIEW_TIME,
                     wire -> wire.mirrors(api, trial, MirrorResponse.class));
             if (preview.filter(this::isFutile).isPresent()) {
-                return result.print(preview.get(), verb);
+                return result.print(preview.get(), verb());
             }
             preview.ifPresent(result::printPreview);
-            Confirmation.ask(screen, consequence().get(), "Proceed with the " + spec.name() + "?");
+            Confirmation.ask(screen, consequence().get(), question());
         }
         MirrorTopicsRequest request = request(dryRun ? dryRunOptions() : options());
         try (Wire wire = connect(OperationWait.REQUEST_TIMEOUT)) {
             OperationWait wait = new OperationWait(mirror, request.operationId(), this::connect, openView());
-            return result.print(wait.run(wire, api, request, screen.err()), verb);
+            return result.print(wait.run(wire, api, request, screen.err()), verb());
         }
     }
 

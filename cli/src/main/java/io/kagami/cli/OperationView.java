@@ -2,8 +2,10 @@ package io.kagami.cli;
 
 import io.kagami.cli.view.Bar;
 import io.kagami.cli.view.LivePanel;
+import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
+import io.kagami.cli.view.TextFit;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.Printable;
@@ -22,6 +24,7 @@ final class OperationView {
     private static final long DRAIN_LINE_MS = 3_000;
     private static final long LINE_MS = 10_000;
     private static final int BAR_COLUMNS = 20;
+    private static final int REASON_LINES_MAX = 3;
 
     private final Screen screen;
     private final boolean live;
@@ -30,7 +33,7 @@ final class OperationView {
     private Long printedAtMs;
     private boolean closed;
 
-    /** @param shown the topics whose lag is shown below the bar of a drain */
+    /** @param shown the topics whose lag is shown below the bar of a drain or handover */
     OperationView(Screen screen, boolean json, String mirror, Predicate<String> shown) {
         this.screen = screen;
         this.live = screen.live() && !json;
@@ -40,7 +43,8 @@ final class OperationView {
 
     void show(MirrorOperation operation, Wire wire, long nowMs) {
         String state = operation.state().name();
-        String label = state.charAt(0) + state.substring(1).toLowerCase(Locale.ROOT);
+        String label =
+                state.charAt(0) + state.substring(1).toLowerCase(Locale.ROOT).replace('_', ' ');
         String count = (operation.total() == 0 ? "" : topics(operation) + " topics, ") + "id " + operation.id();
         if (!live) {
             Notice reason = operation.waitingFor();
@@ -54,7 +58,14 @@ final class OperationView {
         List<String> lines =
                 new ArrayList<>(List.of(label + " " + Bar.of(fraction, BAR_COLUMNS, screen.unicode()) + "  " + count));
         if (operation.waitingFor() != null) {
-            lines.addAll(lag.lines(wire, 1));
+            if (operation.kind() != MirrorOperation.Kind.DRAIN) {
+                lines.addAll(TextFit.wrap(
+                        "Waiting: " + Printable.text(operation.waitingFor().text()),
+                        screen.size().get().panelColumns(),
+                        REASON_LINES_MAX,
+                        screen.unicode()));
+            }
+            lines.addAll(lag.lines(wire, lines.size()));
         }
         draw(lines);
     }
@@ -119,6 +130,9 @@ final class OperationView {
         map.put("done", operation.done());
         map.put("total", operation.total());
         map.put("idleMs", operation.idleMs());
+        if (operation.waitingFor() != null) {
+            map.put("waitingFor", NoticeJson.of(operation.waitingFor()));
+        }
         return map;
     }
 }

@@ -12,7 +12,7 @@ import picocli.CommandLine.Parameters;
 @Command(
         name = "operations",
         customSynopsis = "kagami mirrors operations NAME [OPTIONS]",
-        description = {"List running and recent starts, failovers, drains and restores."},
+        description = {"List running and recent operations, such as drains."},
         footer = {"  kagami mirrors operations prod"})
 final class OperationsAction extends MirrorAction {
     @Parameters(index = "0", paramLabel = MIRROR_LABEL)

@@ -8,7 +8,10 @@ import picocli.CommandLine.Command;
 @Command(
         name = "pause",
         customSynopsis = "kagami mirrors pause NAME --topics TOPICS [OPTIONS]",
-        description = {"Pause mirroring. The topics stay read-only.", "A pause also cancels a drain of these topics."},
+        description = {
+            "Pause mirroring or pushing.",
+            "Mirrored topics stay read-only, and pushed topics stay writable. A pause also cancels a drain or handover of these topics."
+        },
         footer = {"  kagami mirrors pause prod --topics orders,payments"})
 final class PauseAction extends TopicsAction {
 

@@ -17,11 +17,14 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code kagami mirrors receipt}: the last failover of each topic. */
+/** {@code kagami mirrors receipt}: the last failover or handover of each topic. */
 @Command(
         name = "receipt",
         customSynopsis = "kagami mirrors receipt NAME [OPTIONS]",
-        description = {"Show the failover report: what was mirrored and what was lost."},
+        description = {
+            "Show the failover report: what was mirrored and what was lost.",
+            "If a topic was handed over since, it shows that handover."
+        },
         footer = {"  kagami mirrors receipt prod", "  kagami mirrors receipt prod --topics orders --json"})
 final class ReceiptAction extends MirrorAction {
     @Parameters(index = "0", paramLabel = MIRROR_LABEL)
@@ -55,7 +58,31 @@ final class ReceiptAction extends MirrorAction {
             screen.err()
                     .println("No failover report: no " + (selection.isAll() ? "" : "selected ") + "topic of mirror "
                             + mirror + " has been stopped.");
-        } else if (screen.live() && !byPartition) {
+        } else {
+            List<Map<String, Object>> handovers =
+                    last.values().stream().filter(HandoverReceipts::isHandover).toList();
+            last.values().removeIf(HandoverReceipts::isHandover);
+            if (!last.isEmpty()) {
+                printFailovers(last);
+            }
+            if (!handovers.isEmpty()) {
+                print(last.isEmpty() ? List.of() : List.of(""));
+                printHandovers(handovers);
+            }
+        }
+        return Shell.DONE;
+    }
+
+    private void printHandovers(List<Map<String, Object>> receipts) {
+        if (byPartition || !screen.live()) {
+            print(HandoverReceipts.table(receipts).lines());
+        }
+        HandoverReceipts.summary(receipts)
+                .forEach(line -> screen.fit(line).forEach(screen.terminal().out()::println));
+    }
+
+    private void printFailovers(Map<String, Map<String, Object>> last) {
+        if (screen.live() && !byPartition) {
             print(ReceiptSummary.lines(screen, mirror, last));
         } else {
             print(LedgerRows.receipts(last.values()).lines());
@@ -72,7 +99,6 @@ final class ReceiptAction extends MirrorAction {
                     .println("MIRRORED-TO is the offset after the last mirrored record. END-OFFSET also"
                             + " includes the control records written at failover.");
         }
-        return Shell.DONE;
     }
 
     /** A mirror that was deleted is known by what the ledger has of it. */

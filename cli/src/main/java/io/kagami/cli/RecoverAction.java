@@ -18,7 +18,10 @@ import picocli.CommandLine.Option;
 @Command(
         name = "recover",
         customSynopsis = "kagami mirrors recover NAME --topics TOPICS [OPTIONS]",
-        description = {"Retry FAILED partitions.", "'kagami mirrors describe --failed' shows why they failed."},
+        description = {
+            "Retry FAILED partitions, mirrored or pushed.",
+            "'kagami mirrors describe --failed' shows why they failed."
+        },
         footer = {
             "  kagami mirrors recover prod --topics 'orders.*'",
             "  kagami mirrors recover prod --topics orders --truncate-local"

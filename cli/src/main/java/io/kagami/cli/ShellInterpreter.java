@@ -42,8 +42,19 @@ final class ShellInterpreter {
             "--yes");
 
     /** The subcommands of {@code mirrors} that change the cluster. */
-    private static final Set<String> MIRROR_CHANGES =
-            Set.of("create", "apply", "start", "pause", "resume", "drain", "failover", "recover", "restore", "delete");
+    private static final Set<String> MIRROR_CHANGES = Set.of(
+            "create",
+            "apply",
+            "start",
+            "pause",
+            "resume",
+            "drain",
+            "failover",
+            "recover",
+            "restore",
+            "push",
+            "handover",
+            "delete");
 
     private final Screen screen;
     private final ShellConnection connection;
@@ -165,6 +176,9 @@ final class ShellInterpreter {
         boolean changes = MIRROR_CHANGES.contains(action) || arguments.stream().anyMatch(CHANGES::contains);
         if (arguments.contains("--dry-run") || !changes) {
             return text;
+        }
+        if (action.equals("handover")) {
+            return text + " The broker may continue the handover. To cancel it, run mirrors pause.";
         }
         return text
                 + (arguments.contains("--drain") || action.equals("drain")

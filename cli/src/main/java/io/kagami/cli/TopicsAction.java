@@ -16,13 +16,17 @@ abstract class TopicsAction extends MirrorAction {
     TopicOptions selection;
 
     final PrivateApi api;
-    final String verb;
+    private final String verb;
 
     /** @param verb begins the result, such as "Paused" */
     TopicsAction(Screen screen, Clusters clusters, PrivateApi api, String verb) {
         super(screen, clusters);
         this.api = api;
         this.verb = verb;
+    }
+
+    String verb() {
+        return verb;
     }
 
     /** The options of the request. */

@@ -52,16 +52,18 @@ final class WaitAction extends MirrorAction {
                     : new OperationWait(
                                     mirror, id, this::connect, new OperationView(screen, json, mirror, topic -> true))
                             .attach(wire);
-            return output.print(
-                    result,
-                    switch (found.kind()) {
-                        case START -> "Started";
-                        case STOP, DRAIN -> "Stopped";
-                        case RESTORE -> "Restored";
-                        case PUSH -> "Pushed";
-                        case HANDOVER -> "Handed over";
-                        case UNKNOWN -> "Changed";
-                    });
+            boolean plan = found.kind() == MirrorOperation.Kind.PUSH || found.kind() == MirrorOperation.Kind.HANDOVER;
+            return (plan ? output.asPlan() : output)
+                    .print(
+                            result,
+                            switch (found.kind()) {
+                                case START -> "Started";
+                                case STOP, DRAIN -> "Stopped";
+                                case RESTORE -> "Restored";
+                                case PUSH -> "Updated the push of";
+                                case HANDOVER -> "Handed over";
+                                case UNKNOWN -> "Changed";
+                            });
         }
     }
 }

@@ -12,7 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -514,6 +516,32 @@ public final class MirrorMessages {
                     null);
         }
 
+        public MirrorDescription withPushes(List<MirrorTopicDescription> others) {
+            return new MirrorDescription(
+                    mirror,
+                    errorCode,
+                    errorMessage,
+                    sourceClusterId,
+                    sourceBootstrapServers,
+                    sourceStatus,
+                    topics,
+                    syncs,
+                    retryAttemptsMax,
+                    losses,
+                    check,
+                    health,
+                    others);
+        }
+
+        /** {@code topics} without the stopped ones that are also in {@code pushes}. */
+        public List<MirrorTopicDescription> unpushedTopics() {
+            Set<String> pushed =
+                    pushes.stream().map(MirrorTopicDescription::topic).collect(Collectors.toSet());
+            return topics.stream()
+                    .filter(topic -> !pushed.contains(topic.topic()))
+                    .toList();
+        }
+
         public MirrorDescription with(SourceCheck result) {
             return with(errorMessage, topics, syncs, result);
         }
@@ -787,7 +815,17 @@ public final class MirrorMessages {
             Uuid topicId,
             @Nullable String desiredState,
             List<String> originPath,
-            List<MirrorPartitionDescription> partitions) {}
+            List<MirrorPartitionDescription> partitions) {
+        /** The state to show for a partition. A handover and the end of a push are states of the topic only. */
+        public String shownState(MirrorPartitionDescription partition) {
+            boolean ofTopic = "HANDING_OVER".equals(desiredState) || "ENDING".equals(desiredState);
+            return ofTopic
+                            && !partition.state().equals("FAILED")
+                            && !partition.state().equals("UNKNOWN")
+                    ? desiredState
+                    : partition.state();
+        }
+    }
 
     /**
      * Numbers that are not known are -1, never 0.

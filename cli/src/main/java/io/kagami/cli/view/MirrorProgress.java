@@ -12,12 +12,16 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * How far mirrors are, from one description after another and the times they were taken at. Rates are averages over the last few
  * descriptions. Nothing here waits or prints; not thread-safe.
  */
 public final class MirrorProgress {
+
+    /** Follows the name of a pushed topic, because FAILED and PAUSED do not tell the direction. */
+    static final String PUSH_SUFFIX = " (push)";
 
     private static final String FAILED = "FAILED";
     private static final String UNKNOWN = "UNKNOWN";
@@ -101,7 +105,7 @@ public final class MirrorProgress {
 
     private int count(String state) {
         return (int) mirrors.stream()
-                .flatMap(mirror -> mirror.topics().stream())
+                .flatMap(mirror -> Stream.concat(mirror.unpushedTopics().stream(), mirror.pushes().stream()))
                 .flatMap(topic -> topic.partitions().stream())
                 .filter(p -> p.state().equals(state))
                 .count();
@@ -204,11 +208,12 @@ public final class MirrorProgress {
         boolean stopped = !topics.isEmpty() && mirrored().isEmpty();
         return String.format(
                 Locale.ROOT,
-                "%s, %s, lag %s, %s mirrored, %s%s",
+                "%s, %s, lag %s, %s %s, %s%s",
                 Numbers.of(topics.size(), "topic"),
                 Numbers.of(partitions(), "partition"),
                 stopped ? NOT_APPLICABLE : Numbers.count(lag()),
                 Numbers.bytes(bytes()),
+                mirrors.stream().allMatch(mirror -> mirror.pushes().isEmpty()) ? "mirrored" : "copied",
                 stopped ? NOT_APPLICABLE : Numbers.rate(rate()),
                 mention(FAILED) + mention(UNKNOWN));
     }
@@ -225,16 +230,16 @@ public final class MirrorProgress {
     private List<Line> worstFirst() {
         List<Line> lines = new ArrayList<>();
         for (MirrorDescription mirror : mirrors) {
-            for (MirrorTopicDescription topic : mirror.topics()) {
-                String name = mirrors.size() > 1 ? mirror.mirror() + "/" + topic.topic() : topic.topic();
-                lines.add(line(name, topic.partitions()));
-            }
+            String prefix = mirrors.size() > 1 ? mirror.mirror() + "/" : "";
+            mirror.unpushedTopics().forEach(topic -> lines.add(line(prefix + topic.topic(), topic, false)));
+            mirror.pushes().forEach(topic -> lines.add(line(prefix + topic.topic() + PUSH_SUFFIX, topic, true)));
         }
         lines.sort(WORST_FIRST);
         return lines;
     }
 
-    private static Line line(String name, List<MirrorPartitionDescription> partitions) {
+    private static Line line(String name, MirrorTopicDescription topic, boolean pushed) {
+        List<MirrorPartitionDescription> partitions = topic.partitions();
         List<Long> lags = new ArrayList<>();
         List<Long> bytes = new ArrayList<>();
         List<Long> wanted = new ArrayList<>();
@@ -255,9 +260,10 @@ public final class MirrorProgress {
             }
             lags.add(p.lag());
             bytes.add(p.mirroredBytes());
-            long start = Math.max(0, p.sourceStartOffset());
-            wanted.add(p.sourceOffset() < 0 ? -1 : Math.max(0, p.sourceOffset() - start));
-            done += Math.max(0, p.destinationOffset() - start);
+            long start = Math.max(0, pushed ? p.destinationStartOffset() : p.sourceStartOffset());
+            long end = pushed ? p.destinationOffset() : p.sourceOffset();
+            wanted.add(end < 0 ? -1 : Math.max(0, end - start));
+            done += Math.max(0, (pushed ? p.sourceOffset() : p.destinationOffset()) - start);
         }
         long all = sum(wanted);
         long lag = sum(lags);
@@ -266,7 +272,7 @@ public final class MirrorProgress {
         double honest = lag > 0 ? Math.min(fraction, 0.999) : fraction;
         boolean allStopped = stopped > 0 && stopped == partitions.size();
         Map<String, Integer> states = new TreeMap<>();
-        partitions.forEach(p -> states.merge(p.state(), 1, Integer::sum));
+        partitions.forEach(p -> states.merge(topic.shownState(p), 1, Integer::sum));
         return new Line(
                 name,
                 partitions.size(),
@@ -301,7 +307,7 @@ public final class MirrorProgress {
         return switch (state) {
             case FAILED -> 0;
             case UNKNOWN -> 1;
-            case "MIRRORING" -> 3;
+            case "MIRRORING", "PUSHING" -> 3;
             case STOPPED -> 4;
             default -> 2;
         };

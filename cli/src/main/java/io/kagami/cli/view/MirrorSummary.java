@@ -3,6 +3,7 @@ package io.kagami.cli.view;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.PushState;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -32,24 +33,25 @@ public final class MirrorSummary {
 
     public MirrorSummary(MirrorDescription mirror) {
         this.mirror = mirror;
-        this.topics = mirror.topics().stream()
-                .map(MirrorSummary::topic)
+        this.topics = Stream.concat(
+                        mirror.unpushedTopics().stream().map(topic -> topic(topic.topic(), topic)),
+                        mirror.pushes().stream().map(topic -> topic(topic.topic() + MirrorProgress.PUSH_SUFFIX, topic)))
                 .sorted(Comparator.comparingInt((Topic topic) -> MirrorProgress.rank(topic.state()))
                         .thenComparingLong(topic -> topic.lag() < 0 ? Long.MIN_VALUE : -topic.lag())
                         .thenComparing(Topic::name))
                 .toList();
     }
 
-    private static Topic topic(MirrorTopicDescription topic) {
+    private static Topic topic(String name, MirrorTopicDescription topic) {
         List<MirrorPartitionDescription> active = topic.partitions().stream()
                 .filter(partition -> !partition.state().equals(STOPPED))
                 .toList();
         String state = topic.partitions().stream()
-                .map(MirrorPartitionDescription::state)
+                .map(topic::shownState)
                 .min(Comparator.comparingInt(MirrorProgress::rank))
                 .orElse("UNKNOWN");
         return new Topic(
-                topic.topic(),
+                name,
                 state,
                 topic.partitions().size(),
                 MirrorProgress.sum(
@@ -77,7 +79,7 @@ public final class MirrorSummary {
 
     private String state() {
         String worst = topics.isEmpty() ? "EMPTY" : topics.get(0).state();
-        if (worst.equals(MIRRORING)
+        if ((worst.equals(MIRRORING) || worst.equals(PushState.PUSHING.name()))
                 && mirror.health() != null
                 && !mirror.health().isConnected()) {
             return "DISCONNECTED";

@@ -2,6 +2,7 @@ package io.kagami.cli.view;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Rows under headings; columns are as wide as their widest cell, numbers are right-aligned, and control characters are escaped. */
 public final class Table {
@@ -24,6 +25,15 @@ public final class Table {
         }
         rows.add(row);
         return this;
+    }
+
+    /** The tables that have rows, separated by empty lines. */
+    public static List<String> stack(Table... tables) {
+        return Stream.of(tables)
+                .filter(table -> !table.rows.isEmpty())
+                .flatMap(table -> Stream.concat(Stream.of(""), table.lines().stream()))
+                .skip(1)
+                .toList();
     }
 
     /** Heading line first; no line ends in a space. */

@@ -16,7 +16,7 @@ public final class ReceiptText {
     /** What is missing, how old the newest common state is, what was aborted; words instead of a number that is not known. */
     public static String line(Receipt receipt) {
         List<String> parts = new ArrayList<>();
-        parts.add(behind(receipt));
+        parts.add(receipt.handover() ? "handed over at equal end offsets" : behind(receipt));
         long aborted = receipt.partitions().stream()
                 .flatMap(each -> each.aborted().stream())
                 .map(open -> Map.entry(open.producerId(), open.producerEpoch()))
@@ -25,7 +25,7 @@ public final class ReceiptText {
         if (aborted > 0) {
             parts.add(aborted + (aborted == 1 ? " transaction aborted" : " transactions aborted"));
         }
-        if (receipt.drained()) {
+        if (receipt.drained() && !receipt.handover()) {
             parts.add("drained");
         }
         if (receipt.forced()) {
