@@ -37,7 +37,8 @@ public final class LossTable {
         if (byTopic.size() > TOPICS_MAX) {
             lines.add("... and " + Numbers.of(byTopic.size() - TOPICS_MAX, "more topic") + "; --json lists all");
         }
-        total.missingSince().ifPresent(time -> lines.add("Only records written since " + time + " can be missing."));
+        total.missingSince()
+                .ifPresent(time -> lines.add("The failover can have lost only records written since " + time + "."));
         if (!total.exact()) {
             lines.add("A + or ? means that the source may have had more records.");
         }
