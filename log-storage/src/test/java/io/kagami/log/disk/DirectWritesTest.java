@@ -11,6 +11,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -121,6 +122,20 @@ class DirectWritesTest {
         buffers.giveBack(held.get(0));
         assertThat(append(BLOCK)).isZero();
         assertThat(append(BLOCK)).isZero();
+    }
+
+    @Test
+    void withoutDirectMemoryAllWritesAreOrdinary() throws IOException {
+        assumeTrue(DirectWrites.isSupported(directory));
+        AtomicInteger attempts = new AtomicInteger();
+        AlignedBuffers none = new AlignedBuffers(bytes -> {
+            attempts.incrementAndGet();
+            throw new OutOfMemoryError("Cannot reserve " + bytes + " bytes of direct buffer memory");
+        });
+        writes = new DirectWrites(true, none, () -> 0);
+        assertThat(append(BLOCK)).isEqualTo(BLOCK);
+        assertThat(append(BLOCK)).isEqualTo(BLOCK);
+        assertThat(attempts).hasValue(1);
     }
 
     @Test
