@@ -244,7 +244,7 @@ public final class Broker implements AutoCloseable {
                         config.metadataDir(),
                         live::minFreeBytes,
                         diskWatch::awakeMs));
-        FileDisk fileDisk = new FileDisk(Math.min(FileDisk.filesMax(), server.logFilesMax()), disks::space);
+        FileDisk fileDisk = FileDisk.limitedTo(server.logFilesMax(), disks::space);
         server.reserveFiles(fileDisk::reservedFiles);
         LogDirectories logs = begun(
                 "logs",

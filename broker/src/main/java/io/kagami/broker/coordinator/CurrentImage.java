@@ -19,6 +19,6 @@ public final class CurrentImage {
     public CompletionStage<ClusterImage> get() {
         ClusterImage image = cluster.image();
         // A single node's image is current, and must be readable while its metadata disk is full.
-        return image.brokers().singleNode() ? CompletableFuture.completedFuture(image) : barriers.request(null);
+        return image.brokers().singleNode() ? CompletableFuture.completedFuture(image) : barriers.request();
     }
 }

@@ -22,16 +22,25 @@ public final class SharedCall<K, R> {
     }
 
     public CompletionStage<R> request(K key) {
-        CompletionStage<R> result = enqueue(key);
+        return requestAll(Set.of(key));
+    }
+
+    /** For a call that needs no keys. */
+    public CompletionStage<R> request() {
+        return requestAll(Set.of());
+    }
+
+    private CompletionStage<R> requestAll(Set<K> keys) {
+        CompletionStage<R> result = enqueue(keys);
         next();
         return result;
     }
 
-    private synchronized CompletionStage<R> enqueue(K key) {
+    private synchronized CompletionStage<R> enqueue(Set<K> keys) {
         if (waiting == null) {
             waiting = new Round<>(new HashSet<>(), new CompletableFuture<>());
         }
-        waiting.keys().add(key);
+        waiting.keys().addAll(keys);
         return waiting.result();
     }
 

@@ -54,14 +54,13 @@ final class DescriptorRoom {
                 : new DescriptorRoom(Long.MAX_VALUE, () -> 0, Platform::nanoTime);
     }
 
-    /** The limit of which the logs take their share. It is below the process's own if that share would leave no room for connections. Any thread. */
+    /** How many files the logs can open and still leave room for connections. Any thread. */
     long logFilesMax() {
         long spare = Math.min(most, Integer.MAX_VALUE) - open.getAsLong() - KEPT - FOR_NETWORK;
         if (spare < FOR_LOGS_MIN) {
             LOG.warn("The limit of {} open files leaves few for logs and connections. Raise it with ulimit -n.", most);
         }
-        // The logs use up to five eighths of the result.
-        return Math.min(most, Math.max(FOR_LOGS_MIN, spare) * 8 / 5);
+        return Math.max(FOR_LOGS_MIN, spare);
     }
 
     /** Why a connection that was just accepted can't stay; empty when it can. */

@@ -112,7 +112,7 @@ public final class SocketServer implements AutoCloseable {
         brokersExpected = onListener;
     }
 
-    /** The file limit from which the logs take their share, so that connections still fit. */
+    /** How many files the logs can open and still leave room for connections. */
     public long logFilesMax() {
         return descriptors.logFilesMax();
     }

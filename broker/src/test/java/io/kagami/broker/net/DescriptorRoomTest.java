@@ -44,7 +44,7 @@ class DescriptorRoomTest {
         open = openAtStart;
         long limit = room.logFilesMax();
         assertThat(limit).isBetween(32L, (long) MOST);
-        open += limit * 5 / 8 + 32;
+        open += limit + 32;
         assertThat(room.refusal()).isEmpty();
     }
 

@@ -14,7 +14,12 @@ final class FileBudget {
     private final Map<Path, FileCache> caches = new ConcurrentHashMap<>();
 
     FileBudget(long processFilesMax) {
-        this.filesMax = processFilesMax / 2;
+        this(processFilesMax, Long.MAX_VALUE);
+    }
+
+    /** @param openMax the most files that may be open, including the excess that {@link #isExhausted} allows */
+    FileBudget(long processFilesMax, long openMax) {
+        this.filesMax = Math.min(processFilesMax / 2, openMax / 5 * 4);
     }
 
     FileCache cache(Path logDirectory) {

@@ -46,14 +46,27 @@ public final class FileDisk implements Disk {
 
     /** @param spaces by log directory */
     public FileDisk(long openMax, Function<Path, DiskSpace> spaces) {
-        this(openMax, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_SEGMENT, spaces);
+        this(openMax, segmentsInHeap(), spaces);
     }
 
     /** @param segmentsMax see {@link #crowding} */
     public FileDisk(long openMax, long segmentsMax, Function<Path, DiskSpace> spaces) {
-        this.budget = new FileBudget(openMax);
+        this(new FileBudget(openMax), segmentsMax, spaces);
+    }
+
+    private FileDisk(FileBudget budget, long segmentsMax, Function<Path, DiskSpace> spaces) {
+        this.budget = budget;
         this.segmentsMax = segmentsMax;
         this.spaces = spaces;
+    }
+
+    /** A disk whose logs take their share of the process's files, but at most {@code logFilesMax}. */
+    public static FileDisk limitedTo(long logFilesMax, Function<Path, DiskSpace> spaces) {
+        return new FileDisk(new FileBudget(filesMax(), logFilesMax), segmentsInHeap(), spaces);
+    }
+
+    private static long segmentsInHeap() {
+        return Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_SEGMENT;
     }
 
     @Override

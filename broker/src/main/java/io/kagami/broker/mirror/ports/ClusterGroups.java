@@ -66,7 +66,7 @@ public final class ClusterGroups implements LocalGroups {
     private final SharedCall<String, Map<At, Map<String, Committed>>> reads =
             new SharedCall<>(topics -> standings(topics).thenApply(ClusterGroups::byPartition));
 
-    private final SharedCall<At, Void> flushes = new SharedCall<>(partitions -> flush());
+    private final SharedCall<Void, Void> flushes = new SharedCall<>(any -> flush());
 
     public ClusterGroups(Cluster cluster, NodeCalls calls, CoordinatorGroups local, LocalPartitions logs) {
         this.cluster = cluster;
@@ -164,7 +164,7 @@ public final class ClusterGroups implements LocalGroups {
                                 shard, calls -> calls.rewind(shard, cluster.nodeId(), at, toOffset, leaderEpoch)))
                         .toList()))
                 // Also if nothing moved: an earlier attempt may have written the rewind and failed to flush it.
-                .thenCompose(lists -> flushes.request(at)
+                .thenCompose(lists -> flushes.request()
                         .thenApply(
                                 flushed -> lists.stream().flatMap(List::stream).toList()));
     }
