@@ -71,6 +71,23 @@ groups:
           summary: "The source of mirror {{ $labels.mirror }} has received {{ $value }} records since the drain, which are not mirrored."
           remedy: "Move the remaining producers to the destination. Find their topics with kagami mirrors describe -- {{ $labels.mirror }}"
 
+      - alert: KagamiPushFailed
+        expr: sum by (job, mirror) (kagami_mirror_push_partitions{state="FAILED"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The push of mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
+          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and look it up in docs/operate/troubleshoot.md."
+
+      - alert: KagamiPushBehind
+        expr: max by (job, mirror) (kagami_mirror_push_caught_up_age_seconds) > 120
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The push of mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago."
+          remedy: "Find the topics in kagami mirrors describe -- {{ $labels.mirror }}. Check for paused topics, open transactions, the throttle and the connection to the target."
+
       - alert: KagamiNodeDown
         expr: up{job=~"kagami.*"} == 0
         for: 1m

@@ -11,6 +11,8 @@ tests:
       - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="MIRRORING"}', values: 1x22}
       - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="FAILED"}', values: 0 0 1x20}
       - {series: 'kagami_mirror_caught_up_age_seconds{job="kagami", mirror="m"}', values: 0 0 121x20}
+      - {series: 'kagami_mirror_push_partitions{job="kagami", mirror="m", state="FAILED"}', values: 0 0 1x20}
+      - {series: 'kagami_mirror_push_caught_up_age_seconds{job="kagami", mirror="m"}', values: 0 0 121x20}
       - {series: 'kagami_mirror_stalled_partitions{job="kagami", mirror="m", reason="failed"}', values: 0 0 1x20}
       - {series: 'kagami_mirror_sync_age_seconds{job="kagami", mirror="m", sync="groups"}', values: 0 0 601x20}
       - {series: 'kagami_mirror_retention_gaps_total{job="kagami", mirror="m"}', values: 0 0 1x20}
@@ -36,6 +38,7 @@ tests:
         eval_time: 2m
         exp_samples:
           - {labels: '{alertname="KagamiMirrorRetentionGap"}', value: 1}
+          - {labels: '{alertname="KagamiPushFailed"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
         eval_time: 3m
         exp_samples:
@@ -56,6 +59,7 @@ tests:
         eval_time: 7m
         exp_samples:
           - {labels: '{alertname="KagamiMirrorBehind"}', value: 1}
+          - {labels: '{alertname="KagamiPushBehind"}', value: 1}
           - {labels: '{alertname="KagamiMirrorStalled"}', value: 1}
           - {labels: '{alertname="KagamiVoterUnavailable"}', value: 1}
           - {labels: '{alertname="KagamiMirrorSyncStale"}', value: 1}

@@ -34,7 +34,8 @@ final class HelpLayout {
         usage.sectionMap().put(SECTION_KEY_OPTION_LIST, HelpLayout::actionsAndOptions);
         // The pages of mirrors fit a terminal of 80x24.
         if (command.getCommand() instanceof MirrorsCommand) {
-            usage.commandListHeading("Commands:%n")
+            usage.sectionMap().remove(UsageMessageSpec.SECTION_KEY_DESCRIPTION);
+            usage.commandListHeading("")
                     .footerHeading("Examples:%n")
                     .sectionMap()
                     .remove(SECTION_KEY_OPTION_LIST);

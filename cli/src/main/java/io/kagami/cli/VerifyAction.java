@@ -31,7 +31,7 @@ import picocli.CommandLine.TypeConversionException;
         customSynopsis = "kagami mirrors verify NAME [OPTIONS]",
         description = {
             "Compare records, offsets, configs and ACLs with the source.",
-            "Reads every replica, and exits with 1 if anything differs."
+            "Reads every replica, or a pushed topic's leader. Exits with 1 on a difference."
         },
         footer = {
             "  kagami mirrors verify prod --rate 20M",

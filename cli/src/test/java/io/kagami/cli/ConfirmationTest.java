@@ -10,6 +10,7 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.AnswerLost;
+import io.kagami.protocol.client.UnsupportedApi;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -62,6 +63,9 @@ class ConfirmationTest {
                 "failover m --topics t",
                 "drain m --topics t",
                 "restore m --topics t",
+                "push m --topics t",
+                "push m --topics t --off",
+                "handover m --topics t",
                 "delete m",
                 "start m --topics t --truncate-local",
                 "start m --topics t --recopy",
@@ -129,5 +133,14 @@ class ConfirmationTest {
     private void refuseDryRuns(short errorCode) {
         shell.cluster.dryRun =
                 CompletableFuture.completedFuture(new MirrorResponse(errorCode, null, List.of(), List.of()));
+    }
+
+    @Test
+    void thereIsNothingToConfirmIfTheBrokerLacksTheCommand() {
+        shell.cluster.dryRun = CompletableFuture.failedFuture(new UnsupportedApi("unknown API"));
+        assertThat(run("push m --topics t", "y")).isOne();
+        assertThat(shell.err()).contains(PrivateApi.PUSH_MIRROR_TOPICS.name());
+        assertThat(previews).isEmpty();
+        assertThat(changes()).isZero();
     }
 }

@@ -11,9 +11,13 @@ import io.kagami.protocol.status.MirrorHealth.TopicLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What the page says about one mirror.
@@ -22,9 +26,10 @@ import java.util.stream.Collectors;
  * @param notes what else an operator should know
  * @param differences between source and destination; many are intended, so they do not affect the verdict
  * @param topics worst first; null if the mirror could not be described
+ * @param pushes the pushed topics, worst first
  * @param loss of the topics that have not failed over
  * @param contactAgoMs since the source last reported an end offset, or -1
- * @param failedOver whether every topic has, so that the source is no longer needed
+ * @param failedOver whether every topic has and none is pushed, so that the source is no longer needed
  */
 record MirrorStatus(
         String name,
@@ -36,6 +41,7 @@ record MirrorStatus(
         Lag records,
         Lag millis,
         List<TopicStatus> topics,
+        List<TopicStatus> pushes,
         List<Failure> failures,
         List<MirrorSync> syncs,
         List<LossSummary> losses,
@@ -64,6 +70,7 @@ record MirrorStatus(
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 FailoverLoss.UNKNOWN,
                 -1,
                 false);
@@ -78,20 +85,28 @@ record MirrorStatus(
                 .map(topic -> TopicStatus.of(topic, losses.getOrDefault(topic.topic(), FailoverLoss.UNKNOWN)))
                 .sorted(TopicStatus.WORST_FIRST)
                 .toList();
-        boolean failedOver = !topics.isEmpty() && topics.stream().allMatch(TopicStatus::hasFailedOver);
+        List<TopicStatus> pushes = mirror.pushes().stream()
+                .map(topic -> TopicStatus.of(topic, FailoverLoss.UNKNOWN))
+                .sorted(TopicStatus.WORST_FIRST)
+                .toList();
+        boolean failedOver =
+                pushes.isEmpty() && !topics.isEmpty() && topics.stream().allMatch(TopicStatus::hasFailedOver);
         List<String> notes = notes(mirror, outdated, failedOver);
         Label source = source(mirror.health());
         Lag records = Lag.records(partitions);
         return new MirrorStatus(
                 mirror.mirror(),
                 mirror.sourceBootstrapServers(),
-                outdated == null ? verdict(topics, source, records, notes) : new Label("Outdated", Severity.WARNING),
+                outdated == null
+                        ? verdict(topics, pushes, source, records, notes)
+                        : new Label("Outdated", Severity.WARNING),
                 source,
                 notes,
                 differences(mirror),
                 records,
                 Lag.millis(partitions),
                 topics,
+                pushes,
                 failures(mirror),
                 mirror.syncs().stream()
                         .map(sync -> source.severity() == Severity.ERROR ? withoutSource(sync) : sync)
@@ -123,6 +138,11 @@ record MirrorStatus(
                 .toList();
     }
 
+    /** Whether the lag and the syncs of mirroring have nothing to show. */
+    boolean onlyPushes() {
+        return !pushes.isEmpty() && topics.stream().allMatch(TopicStatus::hasFailedOver);
+    }
+
     private static Label source(MirrorHealth health) {
         // A connection stays open while the source hangs.
         if (health.isConnected()
@@ -137,8 +157,12 @@ record MirrorStatus(
                 : new Label("Unavailable", Severity.ERROR);
     }
 
-    private static Label verdict(List<TopicStatus> topics, Label source, Lag records, List<String> notes) {
-        Severity worst = topics.isEmpty() ? Severity.OK : topics.get(0).severity();
+    private static Label verdict(
+            List<TopicStatus> topics, List<TopicStatus> pushes, Label source, Lag records, List<String> notes) {
+        Severity worst = Stream.concat(topics.stream(), pushes.stream())
+                .map(TopicStatus::severity)
+                .min(Comparator.naturalOrder())
+                .orElse(Severity.OK);
         if (worst == Severity.ERROR) {
             return new Label("Failed partitions", worst);
         }
@@ -148,11 +172,14 @@ record MirrorStatus(
         if (source.severity() == Severity.ERROR) {
             return new Label("Source unavailable", Severity.ERROR);
         }
-        if (topics.isEmpty()) {
+        if (topics.isEmpty() && pushes.isEmpty()) {
             return new Label("No topics", Severity.INACTIVE);
         }
         if (worst == Severity.WARNING || source.severity() == Severity.WARNING || !notes.isEmpty()) {
             return new Label("Needs attention", Severity.WARNING);
+        }
+        if (topics.stream().allMatch(TopicStatus::hasFailedOver) && !pushes.isEmpty()) {
+            return new Label("Pushing", Severity.OK);
         }
         return new Label(records.value() == 0 ? "Caught up" : "Mirroring", Severity.OK);
     }
@@ -178,6 +205,7 @@ record MirrorStatus(
                 sync.notes().forEach(note -> notes.add("Draining: " + note));
             }
         }
+        notes.addAll(pushNotes(mirror));
         String losses = mirror.losses().stream()
                 .filter(loss -> loss.unacknowledged() > 0)
                 .map(loss -> loss.unacknowledged() + " " + loss.kind())
@@ -187,6 +215,21 @@ record MirrorStatus(
                     + CommandText.of("kagami ledger --mirror {mirror}", mirror.mirror()));
         }
         return notes;
+    }
+
+    /** One example for each code. An open transaction is normal, and shows as lag. */
+    private static Collection<String> pushNotes(MirrorDescription mirror) {
+        Map<String, String> byCode = new TreeMap<>();
+        for (MirrorTopicDescription topic : mirror.pushes()) {
+            for (MirrorPartitionDescription partition : topic.partitions()) {
+                partition.notes().stream()
+                        .filter(note -> !note.is(StatusCode.PUSH_OPEN_TRANSACTION))
+                        .forEach(note -> byCode.computeIfAbsent(
+                                note.code(),
+                                code -> "Push of " + topic.topic() + "-" + partition.partition() + ": " + note.text()));
+            }
+        }
+        return byCode.values();
     }
 
     private static List<String> differences(MirrorDescription mirror) {
@@ -200,7 +243,8 @@ record MirrorStatus(
     /** Those that need an operator come before those that are still being retried. */
     private static List<Failure> failures(MirrorDescription mirror) {
         List<Failure> failures = new ArrayList<>();
-        for (MirrorTopicDescription topic : mirror.topics()) {
+        for (MirrorTopicDescription topic : Stream.concat(mirror.topics().stream(), mirror.pushes().stream())
+                .toList()) {
             for (MirrorPartitionDescription partition : topic.partitions()) {
                 if (partition.state().equals(TopicStatus.FAILED)) {
                     int attempt = partition.retryAttempt();

@@ -108,7 +108,7 @@ final class StatusHtml {
     private void mirror(MirrorStatus mirror, LagChart chart) {
         html.add("<section><div class=\"title\"><h2>{}</h2>", mirror.name());
         badge(mirror.verdict());
-        html.add("<p>from {}</p></div>\n", mirror.bootstrapServers());
+        html.add("<p>{} {}</p></div>\n", mirror.onlyPushes() ? "to" : "from", mirror.bootstrapServers());
         for (LossSummary loss : mirror.losses()) {
             html.add(
                     "<div class=\"loss {}\"><strong>{}</strong><p>{}</p><code>{}</code></div>\n",
@@ -118,7 +118,9 @@ final class StatusHtml {
                     loss.command());
         }
         notes(Severity.WARNING, mirror.notes());
-        if (!mirror.failedOver()) {
+        if (mirror.onlyPushes()) {
+            pushOverview(mirror);
+        } else if (!mirror.failedOver()) {
             overview(mirror, chart);
             syncs(mirror.syncs());
         }
@@ -126,8 +128,11 @@ final class StatusHtml {
         if (!mirror.failures().isEmpty()) {
             failures(mirror);
         }
+        if (!mirror.pushes().isEmpty()) {
+            topics(mirror, "Pushed topics", "pushes", mirror.pushes());
+        }
         if (mirror.topics() != null && !mirror.topics().isEmpty()) {
-            topics(mirror);
+            topics(mirror, "Topics", "topics", mirror.topics());
         }
         html.add("</section>\n");
     }
@@ -155,6 +160,15 @@ final class StatusHtml {
         html.add("</dl>");
         chart(chart);
         html.add("</div>\n");
+    }
+
+    private void pushOverview(MirrorStatus mirror) {
+        html.add(
+                "<div class=\"overview\"><dl><div><dt>Target</dt><dd class=\"{}\">{}</dd></div>",
+                mirror.source().severity().cssClass(),
+                mirror.source().text());
+        figure("Pushed topics", Figures.count(mirror.pushes().size()));
+        html.add("</dl></div>\n");
     }
 
     private void figure(String name, String value) {
@@ -223,13 +237,14 @@ final class StatusHtml {
                 CommandText.of("kagami mirrors describe {mirror} --failed", mirror.name()));
     }
 
-    private void topics(MirrorStatus mirror) {
-        List<TopicStatus> topics = mirror.topics();
+    private void topics(MirrorStatus mirror, String title, String id, List<TopicStatus> topics) {
         html.add(
                 """
-                <h3>Topics, worst first</h3><div class="scroll" id="topics-{}" tabindex="0"><table class="topics">
+                <h3>{}, worst first</h3><div class="scroll" id="{}-{}" tabindex="0"><table class="topics">
                 <thead><tr><th>Topic</th><th>State</th><th>Partitions</th><th>Lag in records</th><th>Time behind</th></tr></thead><tbody>
                 """,
+                title,
+                id,
                 mirror.name());
         for (TopicStatus topic : topics.subList(0, Math.min(topics.size(), TOPICS_MAX))) {
             html.add("<tr data-topic=\"{}\"><td>{}</td><td>", topic.name(), topic.name());

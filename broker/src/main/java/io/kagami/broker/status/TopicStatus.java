@@ -3,6 +3,7 @@ package io.kagami.broker.status;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.PushState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -28,7 +29,7 @@ record TopicStatus(
     static TopicStatus of(MirrorTopicDescription topic, FailoverLoss loss) {
         List<MirrorPartitionDescription> partitions = topic.partitions();
         Map<String, Integer> states = new TreeMap<>();
-        partitions.forEach(partition -> states.merge(partition.state(), 1, Integer::sum));
+        partitions.forEach(partition -> states.merge(topic.shownState(partition), 1, Integer::sum));
         if (states.isEmpty()) {
             return new TopicStatus(topic.topic(), 0, "UNKNOWN", Severity.WARNING, Lag.UNKNOWN, Lag.UNKNOWN, loss);
         }
@@ -42,7 +43,8 @@ record TopicStatus(
         } else if (state.equals(STOPPED)) {
             severity = Severity.INACTIVE;
         } else {
-            severity = state.equals(MIRRORING) && records.unknown() == 0 ? Severity.OK : Severity.WARNING;
+            boolean copying = state.equals(MIRRORING) || state.equals(PushState.PUSHING.name());
+            severity = copying && records.unknown() == 0 ? Severity.OK : Severity.WARNING;
         }
         return new TopicStatus(
                 topic.topic(), partitions.size(), state, severity, records, Lag.millis(partitions), loss);

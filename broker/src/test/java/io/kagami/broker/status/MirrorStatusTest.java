@@ -78,4 +78,31 @@ class MirrorStatusTest {
                 .containsExactly("e-failed", "d-unknown", "c-behind", "b-idle", "a-stopped");
         assertThat(status.topics().get(0).state()).isEqualTo("1 FAILED, 2 MIRRORING");
     }
+
+    @Test
+    void aPushKeepsAFailedOverMirrorActive() {
+        MirrorStatus status = MirrorStatus.of(
+                Described.mirror(Described.CONNECTED, Described.topic("a", "STOPPED:-1"))
+                        .withPushes(List.of(Described.topic("a", "PUSHING:3 PUSHING:4"))),
+                null);
+
+        assertThat(status.failedOver()).isFalse();
+        assertThat(status.onlyPushes()).isTrue();
+        assertThat(status.verdict().severity()).isEqualTo(Severity.OK);
+        assertThat(status.pushes()).extracting(TopicStatus::records).containsExactly(new Lag(7, 2, 0));
+    }
+
+    @Test
+    void aFailedPushIsAnErrorButNoLossOfAFailover() {
+        Notice error = StatusCode.PUSH_FOREIGN_WRITE.of(7, 12);
+        MirrorStatus status = MirrorStatus.of(
+                Described.mirror(Described.CONNECTED)
+                        .withPushes(List.of(Described.topic("a", "PUSHING:9"), Described.failed("b", error))),
+                null);
+
+        assertThat(status.verdict().severity()).isEqualTo(Severity.ERROR);
+        assertThat(status.pushes()).extracting(TopicStatus::name).containsExactly("b", "a");
+        assertThat(status.failures()).extracting(MirrorStatus.Failure::error).containsExactly(error);
+        assertThat(status.losses()).isEmpty();
+    }
 }

@@ -16,6 +16,7 @@ final class PartitionProgress {
 
     private final VerifyRange range;
     private final VerifyScope scope;
+    private final boolean pushed;
     private final long from;
     private final long to;
     private final List<ReplicaFinding> replicas = new ArrayList<>();
@@ -29,9 +30,10 @@ final class PartitionProgress {
     private long sourceEnd;
     private int lookaheadChunks;
 
-    PartitionProgress(VerifyRange range, VerifyScope scope) {
+    PartitionProgress(VerifyRange range, VerifyScope scope, boolean pushed) {
         this.range = range;
         this.scope = scope;
+        this.pushed = pushed;
         this.from = Math.max(range.startOffset(), scope.fromOffset());
         this.to = Math.max(from, Math.min(Math.min(range.endOffset(), range.sourceEndOffset()), scope.toOffset()));
         this.next = from;
@@ -39,6 +41,15 @@ final class PartitionProgress {
 
     VerifyRange range() {
         return range;
+    }
+
+    /** If so, the source is the target of the push, and only the leader's visible records are compared. */
+    boolean isPushed() {
+        return pushed;
+    }
+
+    long unpushedOffsets() {
+        return pushed ? selected(Math.max(range.startOffset(), range.sourceEndOffset()), range.endOffset()) : 0;
     }
 
     String name() {
@@ -126,7 +137,7 @@ final class PartitionProgress {
 
     /** Selected offsets that the source has above the mirrored ones. */
     long unmirroredOffsets() {
-        return selected(range.endOffset(), range.sourceEndOffset());
+        return pushed ? 0 : selected(range.endOffset(), range.sourceEndOffset());
     }
 
     private long selected(long start, long end) {
@@ -148,7 +159,7 @@ final class PartitionProgress {
         if (failure != null) {
             findings.add(new ReplicaFinding(-1, false, next, failure));
         }
-        if (selected(range.sourceEndOffset(), range.endOffset()) > 0) {
+        if (!pushed && selected(range.sourceEndOffset(), range.endOffset()) > 0) {
             findings.add(new ReplicaFinding(
                     -1,
                     true,

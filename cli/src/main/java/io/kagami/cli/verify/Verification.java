@@ -5,7 +5,9 @@ import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
@@ -29,8 +31,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Runs one verification: asks the partition leaders to compare chunk after chunk, a few at a time, within the rate limit. Blocks; for one thread. */
@@ -95,10 +99,11 @@ public final class Verification {
                 new MirrorTopicsRequest(scope.mirror(), scope.topics(), scope.exclude(), List.of()),
                 VerifyMirrorTopicsResponse.class);
         wire.check(topics.errorCode(), topics.errorMessage(), "Cannot verify mirror " + scope.mirror());
+        Set<String> pushed = pushedTopics();
         partitions = topics.ranges().stream()
                 .filter(range ->
                         scope.partitions().isEmpty() || scope.partitions().contains(range.partition()))
-                .map(range -> new PartitionProgress(range, scope))
+                .map(range -> new PartitionProgress(range, scope, pushed.contains(range.topic())))
                 .toList();
         metadata = wire.metadata(topicNames());
         partitions.stream()
@@ -126,6 +131,15 @@ public final class Verification {
             show();
         }
         return new VerifyReport(scope, partitions, findings, nowMs());
+    }
+
+    private Set<String> pushedTopics() {
+        return wire
+                .describeMirrors(new DescribeClusterMirrorsRequest(List.of(scope.mirror()), false, null, List.of()))
+                .stream()
+                .flatMap(mirror -> mirror.pushes().stream())
+                .map(MirrorTopicDescription::topic)
+                .collect(Collectors.toSet());
     }
 
     private boolean isDenied(PartitionProgress partition) {

@@ -128,7 +128,10 @@ public final class VerifyReport {
         if (!found.isEmpty()) {
             return found.stream().anyMatch(ReplicaFinding::differs) ? "NO" : Numbers.UNKNOWN;
         }
-        return ofTopic.stream().allMatch(partition -> partition.comparedOffsets() == 0) ? nothingCompared : "yes";
+        if (ofTopic.stream().allMatch(partition -> partition.comparedOffsets() == 0)) {
+            return nothingCompared;
+        }
+        return ofTopic.get(0).isPushed() ? "records" : "yes";
     }
 
     public String summary() {
@@ -148,7 +151,19 @@ public final class VerifyReport {
                         : "")
                 + (unmirrored == 0
                         ? ""
-                        : " The destination lacks the last " + Numbers.count(unmirrored) + " source offsets.");
+                        : " The destination lacks the last " + Numbers.count(unmirrored) + " source offsets.")
+                + pushSummary();
+    }
+
+    private String pushSummary() {
+        if (partitions.stream().noneMatch(PartitionProgress::isPushed)) {
+            return "";
+        }
+        long unpushed = partitions.stream()
+                .mapToLong(PartitionProgress::unpushedOffsets)
+                .sum();
+        return " For pushed topics, this covers the leaders' visible records, not batch bytes or followers."
+                + (unpushed == 0 ? "" : " The target lacks the last " + Numbers.count(unpushed) + " offsets.");
     }
 
     public Map<String, Object> json() {
@@ -169,6 +184,10 @@ public final class VerifyReport {
         map.put("offsets", partition.comparedOffsets());
         map.put("bytes", partition.bytes());
         map.put("unmirroredOffsets", partition.unmirroredOffsets());
+        if (partition.isPushed()) {
+            map.put("pushed", true);
+            map.put("unpushedOffsets", partition.unpushedOffsets());
+        }
         map.put("complete", partition.findings().isEmpty());
         map.put(
                 "differences",

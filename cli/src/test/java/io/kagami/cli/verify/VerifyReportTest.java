@@ -18,7 +18,7 @@ class VerifyReportTest {
     private static final VerifyScope ALL = VerifyScope.all("m");
 
     private static PartitionProgress partition(VerifyScope scope, long start, long end, long sourceEnd) {
-        return new PartitionProgress(new VerifyRange("t", 0, start, end, 0, sourceEnd, 1000), scope);
+        return new PartitionProgress(new VerifyRange("t", 0, start, end, 0, sourceEnd, 1000), scope, false);
     }
 
     private static VerifyMirrorRecordsResponse compared(
@@ -145,5 +145,16 @@ class VerifyReportTest {
         assertThat(report.table().lines().get(1)).endsWith("not compared");
         assertThat(report.summary()).contains("No records were compared.");
         assertThat(report.fixedTable().lines().get(1)).endsWith("yes");
+    }
+
+    @Test
+    void theLagOfAPushIsNoDifferenceAndItsBatchesAreNotCalledIdentical() {
+        PartitionProgress partition = new PartitionProgress(new VerifyRange("t", 0, 0, 100, 0, 90, 1000), ALL, true);
+        partition.accept(compared(0, 90, 1));
+
+        assertThat(partition.isDone()).isTrue();
+        assertThat(partition.unpushedOffsets()).isEqualTo(10);
+        assertThat(report(ALL, partition).isEqual()).isTrue();
+        assertThat(report(ALL, partition).table().lines().get(1)).endsWith("records");
     }
 }

@@ -69,7 +69,7 @@ public final class HungDiskHandler implements Handler {
         PrivateMessage message = (PrivateMessage) request.body();
         CompletableFuture<ApiMessage> response =
                 handler.handle(request, session).toCompletableFuture().copy();
-        watch(message.api(), response, PATIENCE_MS + drainMs(message.body()));
+        watch(message.api(), response, PATIENCE_MS + timeoutMs(message.api(), message.body()));
         return response.thenApply(original -> {
             List<DiskHang> hangs = disks.all();
             return hangs.isEmpty()
@@ -78,8 +78,11 @@ public final class HungDiskHandler implements Handler {
         });
     }
 
-    /** A drain waits by design, and reports its own timeout. */
-    private static long drainMs(Body request) {
+    /** A drain or a handover waits by design, and reports its own timeout. */
+    private static long timeoutMs(PrivateApi api, Body request) {
+        if (api == PrivateApi.HAND_OVER_MIRROR_TOPICS) {
+            return PushHandler.timeoutMs((MirrorTopicsRequest) request);
+        }
         if (!(request instanceof MirrorTopicsRequest topics)
                 || !topics.options().contains(Permit.DRAIN.option())) {
             return 0;

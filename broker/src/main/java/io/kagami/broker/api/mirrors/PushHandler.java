@@ -44,9 +44,12 @@ public final class PushHandler {
     CompletionStage<MirrorResponse> handOver(MirrorTopicsRequest request, Access access) {
         Set<Permit> permits =
                 MirrorHandler.validate(PrivateApi.HAND_OVER_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
-        long timeoutMs =
-                MirrorHandler.validTimeout(Objects.requireNonNullElse(request.timeoutMs(), HANDOVER_TIMEOUT_MS));
+        long timeoutMs = MirrorHandler.validTimeout(timeoutMs(request));
         return run(Kind.HANDOVER, request, select(request, permits, access, AclOperation.ALTER), timeoutMs);
+    }
+
+    static long timeoutMs(MirrorTopicsRequest handover) {
+        return Objects.requireNonNullElse(handover.timeoutMs(), HANDOVER_TIMEOUT_MS);
     }
 
     private TopicRequest select(MirrorTopicsRequest request, Set<Permit> permits, Access access, AclOperation needed) {

@@ -113,6 +113,16 @@ class HungDiskHandlerTest {
     }
 
     @Test
+    void aHandoverKeepsItsTimeout() {
+        hang(1);
+        CompletableFuture<Body> handover = send(PrivateApi.HAND_OVER_MIRROR_TOPICS, topics());
+        pass(60_000);
+        assertThat(handover).isNotDone();
+        pass(HungDiskHandler.PATIENCE_MS);
+        assertThat(handover).isCompleted();
+    }
+
+    @Test
     void aDrainKeepsItsTimeout() {
         hang(1);
         CompletableFuture<Body> drain =
