@@ -73,6 +73,7 @@ final class MirrorSwarm {
         return World.run(seed, world -> {
             Mix mix = new Mix(world.scheduler().newRandom());
             mix.racks = mix.nodes > 1 && seed % 3 != 0;
+            mix.evictsSessions = seed % 4 != 0;
             adjustment.accept(mix);
             world.describe(mix.toString());
             new MirrorSwarm(world, mix, outcomes).run();

@@ -50,6 +50,7 @@ final class Mix {
     /** Whether consumers read from followers. */
     boolean racks;
 
+    boolean evictsSessions;
     int fetchVersion;
     double lies;
     double flips;
@@ -118,6 +119,7 @@ final class Mix {
         quarantine = false;
         haltsAtGaps = false;
         racks = false;
+        evictsSessions = true;
         fetchVersion = 17;
         lies = 0;
         flips = 0;
@@ -164,7 +166,7 @@ final class Mix {
 
     @Override
     public String toString() {
-        return "%d nodes, %s, %s, compaction %b, retention %b, transactions %b, rewinds %b, Fetch v%d, lies %s, flips %s, %s, %s, broken at once %b, %s, %s"
+        return "%d nodes, %s, %s, compaction %b, retention %b, transactions %b, rewinds %b, Fetch v%d, evictions %b, lies %s, flips %s, %s, %s, broken at once %b, %s, %s"
                 .formatted(
                         nodes,
                         serverSettings(),
@@ -174,6 +176,7 @@ final class Mix {
                         transactions,
                         rewinds,
                         fetchVersion,
+                        evictsSessions,
                         lies,
                         flips,
                         new TreeSet<>(events),

@@ -33,6 +33,7 @@ final class SourceEvents {
         this.mix = mix;
         this.random = world.random;
         source.fetchVersion = mix.fetchVersion;
+        source.evictsSessions = mix.evictsSessions;
         source.lies = mix.lies;
         source.flips = mix.flips;
         source.emptied = mix.emptied;
