@@ -49,9 +49,9 @@ public final class Applications {
     private final World world;
 
     /** An open transaction. */
-    public record Transaction(String id, long producerId, short epoch) {}
+    public record Transaction(String id, long producerId, short epoch, long firstOffset) {}
 
-    Applications(World world) {
+    public Applications(World world) {
         this.world = world;
         this.client = new Client(world, "application", Duration.ofSeconds(10));
         this.admin = new Admin(client);
@@ -70,7 +70,12 @@ public final class Applications {
 
     /** Opens a transaction with one record. */
     public Transaction begin(String id, String topic, int partition) {
-        InitProducerIdResponseData producer = retry(() -> {
+        return begin(id, topic, partition, Compression.NONE, () -> new SimpleRecord[] {newRecord()});
+    }
+
+    /** Takes a new producer epoch, which aborts an open transaction. */
+    public InitProducerIdResponseData initialize(String id) {
+        return retry(() -> {
             var response = client.send(
                     client.coordinator((byte) 1, id),
                     new InitProducerIdRequestData()
@@ -79,6 +84,12 @@ public final class Applications {
                     InitProducerIdResponseData.class);
             return checked(response.errorCode(), response);
         });
+    }
+
+    /** Opens a transaction with one batch. */
+    public Transaction begin(
+            String id, String topic, int partition, Compression codec, Supplier<SimpleRecord[]> batch) {
+        InitProducerIdResponseData producer = initialize(id);
         var add = new AddPartitionsToTxnRequestData()
                 .setV3AndBelowTransactionalId(id)
                 .setV3AndBelowProducerId(producer.producerId())
@@ -99,12 +110,12 @@ public final class Applications {
                         .find(partition)
                         .partitionErrorCode(),
                 id));
-        retry(() -> records.produce(
+        long offset = retry(() -> records.produce(
                 new TopicPartition(topic, partition),
                 id,
                 MemoryRecords.withTransactionalRecords(
-                        Compression.NONE, producer.producerId(), producer.producerEpoch(), 0, newRecord())));
-        return new Transaction(id, producer.producerId(), producer.producerEpoch());
+                        codec, producer.producerId(), producer.producerEpoch(), 0, batch.get())));
+        return new Transaction(id, producer.producerId(), producer.producerEpoch(), offset);
     }
 
     public void end(Transaction open, boolean commit) {

@@ -137,6 +137,11 @@ public final class Auditor {
         return log != null && log.loaded() ? log : null;
     }
 
+    /** Whether the source has had this batch, or one that compaction can have turned into it. */
+    public boolean isCopy(TopicImage topic, int partition, ReplicaLog.Stored batch) {
+        return partition(topic, partition).origin(batch) != null;
+    }
+
     PartitionAudit partition(TopicImage topic, int partition) {
         return partitions.computeIfAbsent(
                 List.of(topic.id(), topic.incarnation(), partition),

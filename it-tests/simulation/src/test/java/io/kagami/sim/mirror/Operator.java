@@ -76,7 +76,7 @@ public final class Operator {
         }
     }
 
-    Operator(World world, String mirror, Auditor auditor) {
+    public Operator(World world, String mirror, Auditor auditor) {
         this.world = world;
         this.mirror = mirror;
         this.auditor = auditor;
@@ -156,6 +156,24 @@ public final class Operator {
 
     public MirrorResponse recover(String topics, Permit... permits) {
         return command(PrivateApi.RECOVER_MIRROR_TOPICS, request(topics, permits));
+    }
+
+    public MirrorResponse push(String topics, Permit... permits) {
+        return command(PrivateApi.PUSH_MIRROR_TOPICS, request(topics, permits));
+    }
+
+    public MirrorResponse handOver(String topics, long timeoutMs, Permit... permits) {
+        MirrorTopicsRequest plain = request(topics, permits);
+        return command(
+                PrivateApi.HAND_OVER_MIRROR_TOPICS,
+                new MirrorTopicsRequest(
+                        mirror,
+                        plain.topics(),
+                        plain.exclude(),
+                        plain.options(),
+                        plain.operationId(),
+                        timeoutMs,
+                        null));
     }
 
     public MirrorResponse command(PrivateApi api, MirrorTopicsRequest request) {

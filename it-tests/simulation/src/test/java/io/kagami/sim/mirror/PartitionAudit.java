@@ -64,6 +64,9 @@ final class PartitionAudit {
     private long highestVisible;
 
     private boolean permitted;
+    /** The pushed records are truncated without a trace, and copied back. The push has its own audit of them. */
+    private boolean handedOver;
+
     private boolean readOnly;
     /** The check of a release waits while a state log is offline. */
     private boolean releaseUnchecked;
@@ -83,6 +86,7 @@ final class PartitionAudit {
     }
 
     void notePermits(TopicImage image) {
+        handedOver |= image.permits().contains(Permit.HANDOVER);
         permitted |= !Collections.disjoint(image.permits(), TRUNCATING)
                 || "true".equals(image.configs().get(ConfigRules.UNCLEAN_ELECTION));
     }
@@ -297,7 +301,7 @@ final class PartitionAudit {
                     .toList();
             if (!gone.isEmpty()) {
                 visible.tailMap(gone.get(0).base()).clear();
-                if (!lostPower && topic.mirror() != null) {
+                if (!lostPower && !handedOver && topic.mirror() != null) {
                     checkTruncation(
                             gone,
                             Math.max(

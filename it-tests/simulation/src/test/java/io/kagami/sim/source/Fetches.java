@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
@@ -33,6 +34,7 @@ final class Fetches {
     private int fetchVersion;
 
     private int waitMs;
+    private boolean readCommitted;
 
     private boolean counted;
 
@@ -54,6 +56,7 @@ final class Fetches {
     void serve(FetchRequestData request, int version, Consumer<ApiMessage> respond) {
         fetchVersion = version;
         waitMs = request.maxWaitMs();
+        readCommitted = source.target != null && request.isolationLevel() == IsolationLevel.READ_COMMITTED.id();
         if (request.sessionEpoch() <= 0) {
             source.sessions.remove(request.sessionId());
         }
@@ -246,7 +249,10 @@ final class Fetches {
         MemoryRecords records = waitMs < source.remoteReadMs
                 ? MemoryRecords.EMPTY
                 : batches(log, asked.fetchOffset(), Math.min(left, asked.partitionMaxBytes()), atLeastOne);
-        boolean early = records.sizeInBytes() > 0 && env.chance(0.1);
+        if (readCommitted) {
+            data.setAbortedTransactions(source.target.log(log).abortedFrom(asked.fetchOffset()));
+        }
+        boolean early = !readCommitted && records.sizeInBytes() > 0 && env.chance(0.1);
         return data.setHighWatermark(log.say(early))
                 .setLastStableOffset(Math.min(data.highWatermark(), log.firstUnstable))
                 .setLogStartOffset(log.start)
@@ -263,7 +269,7 @@ final class Fetches {
             if (batch.next() <= from) {
                 continue;
             }
-            if (batch.next() > log.shown()) {
+            if (batch.next() > log.shown() || (readCommitted && batch.base() >= log.firstUnstable)) {
                 break;
             }
             if (bytes + batch.bytes().length > bytesMax && !(chosen.isEmpty() && atLeastOne)) {

@@ -47,6 +47,9 @@ public final class Source {
 
     public static final String CLUSTER_ID = "source-cluster";
 
+    /** Null unless the cluster also accepts writes. */
+    Target target;
+
     public final Environment env;
     public final Map<Integer, SourceBroker> nodes = new TreeMap<>();
     private final World world;

@@ -68,7 +68,7 @@ record SourceApis(Source source, int self) {
         return offsets(self, request);
     }
 
-    /** Lists only APIs that read, so a mirror cannot write to the source. */
+    /** Lists only APIs that read, so a mirror cannot write to the source. A {@link Target} adds the others. */
     private ApiVersionsResponseData versions() {
         Map<ApiKeys, Integer> versions = new EnumMap<>(Map.of(
                 ApiKeys.API_VERSIONS, 4,

@@ -45,6 +45,9 @@ final class SourceConnection extends ChannelInboundHandlerAdapter {
         if (request != null && request.body() instanceof FetchRequestData fetch) {
             channel.attr(FETCHED).set(true);
             fetches.serve(fetch, request.version(), this::respond);
+        } else if (request != null && source.target != null) {
+            source.target.serve(new Target.Call(
+                    apis.self(), request.body(), process::alive, this::respond, () -> onLoop(channel::close)));
         } else if (request != null) {
             respond(apis.respond(request.body()));
         }
@@ -71,7 +74,8 @@ final class SourceConnection extends ChannelInboundHandlerAdapter {
     }
 
     private void onLoop(Runnable task) {
-        if (process.alive() && channel.isOpen()) {
+        // Kafka may still handle the requests that it has received on a closed connection.
+        if (process.alive() && (channel.isOpen() || (source.target != null && source.env.chance(0.7)))) {
             channel.eventLoop().execute(task);
         }
     }

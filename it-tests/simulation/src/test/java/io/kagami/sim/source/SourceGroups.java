@@ -7,11 +7,16 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData;
@@ -38,14 +43,21 @@ public final class SourceGroups {
     /** Those of {@link #committed} that use the streams protocol. */
     public final Set<String> streamsGroups = new TreeSet<>();
 
+    /** Groups with a member, which refuse the commits of others. */
+    public final Set<String> active = new TreeSet<>();
+
     public int requests;
     /** The offsets that were returned for each group and partition. */
     private final Map<List<?>, Set<Long>> served = new HashMap<>();
 
     public void commit(String group, String topic, int partition, long offset, int epoch) {
+        commit(group, new At(topic, partition), new There(offset, epoch, "of " + group));
+    }
+
+    private void commit(String group, At at, There offset) {
         committed
                 .computeIfAbsent(group, g -> new TreeMap<>(Comparator.comparing(At::toString)))
-                .put(new At(topic, partition), new There(offset, epoch, "of " + group));
+                .put(at, offset);
     }
 
     /** Whether the mirror has ever seen the offset change. After a crash it may follow the same change again. */
@@ -81,13 +93,11 @@ public final class SourceGroups {
             request.groups().forEach(asked -> body.groups().add(offsets(node, asked, request.requireStable())));
             return body;
         }
-        if (request.requireStable()) {
-            throw new AssertionError("OffsetFetch v5 has no RequireStable");
-        }
+
         OffsetFetchResponseGroup group = offsets(
                 node,
                 new OffsetFetchRequestGroup().setGroupId(request.groupId()).setTopics(null),
-                false);
+                request.requireStable());
         group.topics().forEach(topic -> topic.partitions().forEach(row -> body.topics()
                 .add(new OffsetFetchResponseTopic()
                         .setName(topic.name())
@@ -95,18 +105,70 @@ public final class SourceGroups {
                                 .setPartitionIndex(row.partitionIndex())
                                 .setCommittedOffset(row.committedOffset())
                                 .setCommittedLeaderEpoch(row.committedLeaderEpoch())
+                                .setErrorCode(row.errorCode())
                                 .setMetadata(row.metadata()))))));
         return body.setErrorCode(group.errorCode());
+    }
+
+    DescribeGroupsResponseData describe(int node, DescribeGroupsRequestData request, int operations) {
+        var body = new DescribeGroupsResponseData();
+        for (String id : request.groups()) {
+            var group = new DescribeGroupsResponseData.DescribedGroup()
+                    .setGroupId(id)
+                    .setErrorCode(refusal(node, id).code())
+                    .setGroupState(committed.containsKey(id) ? "Empty" : "Dead");
+            if (active.contains(id)) {
+                group.setGroupState("Stable")
+                        .setProtocolType("consumer")
+                        .members()
+                        .add(new DescribeGroupsResponseData.DescribedGroupMember().setMemberId("member"));
+            }
+            body.groups()
+                    .add(request.includeAuthorizedOperations() ? group.setAuthorizedOperations(operations) : group);
+        }
+        return body;
+    }
+
+    OffsetCommitResponseData store(int node, OffsetCommitRequestData request, boolean allowed) {
+        Errors error = allowed ? refusal(node, request.groupId()) : Errors.GROUP_AUTHORIZATION_FAILED;
+        if (error == Errors.NONE && active.contains(request.groupId())) {
+            error = Errors.UNKNOWN_MEMBER_ID;
+        }
+        var body = new OffsetCommitResponseData();
+        for (var topic : request.topics()) {
+            var result = new OffsetCommitResponseData.OffsetCommitResponseTopic().setName(topic.name());
+            for (var row : topic.partitions()) {
+                if (error == Errors.NONE) {
+                    commit(
+                            request.groupId(),
+                            new At(topic.name(), row.partitionIndex()),
+                            new There(
+                                    row.committedOffset(),
+                                    row.committedLeaderEpoch(),
+                                    Objects.requireNonNullElse(row.committedMetadata(), "")));
+                }
+                result.partitions()
+                        .add(new OffsetCommitResponseData.OffsetCommitResponsePartition()
+                                .setPartitionIndex(row.partitionIndex())
+                                .setErrorCode(error.code()));
+            }
+            body.topics().add(result);
+        }
+        return body;
+    }
+
+    private Errors refusal(int node, String group) {
+        if (denied.contains(group)) {
+            return Errors.GROUP_AUTHORIZATION_FAILED;
+        }
+        return coordinator(group) == node ? Errors.NONE : Errors.NOT_COORDINATOR;
     }
 
     private OffsetFetchResponseGroup offsets(int node, OffsetFetchRequestGroup asked, boolean stable) {
         String id = asked.groupId();
         OffsetFetchResponseGroup group = new OffsetFetchResponseGroup().setGroupId(id);
-        if (denied.contains(id)) {
-            return group.setErrorCode(Errors.GROUP_AUTHORIZATION_FAILED.code());
-        }
-        if (coordinator(id) != node) {
-            return group.setErrorCode(Errors.NOT_COORDINATOR.code());
+        if (refusal(node, id) != Errors.NONE) {
+            return group.setErrorCode(refusal(node, id).code());
         }
         Map<At, There> offsets = committed.getOrDefault(id, Map.of());
         List<At> partitions = asked.topics() == null

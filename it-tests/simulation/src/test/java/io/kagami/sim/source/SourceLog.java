@@ -42,6 +42,8 @@ public final class SourceLog {
     public long end;
     /** Newest records that a new leader has and does not show yet. */
     public long hidden;
+    /** Limits the high watermark while the followers of a target lack its newest appends. */
+    long replicated = Long.MAX_VALUE;
 
     private long said;
     /** High watermarks that were reported as if the newest batch had arrived during the request. */
@@ -105,6 +107,13 @@ public final class SourceLog {
 
         public byte[] bytes() {
             return bytes;
+        }
+
+        public RecordBatch decode() {
+            return MemoryRecords.readableRecords(ByteBuffer.wrap(bytes))
+                    .batches()
+                    .iterator()
+                    .next();
         }
 
         public Batch before() {
@@ -174,7 +183,7 @@ public final class SourceLog {
 
     /** High watermark: what consumers may see. */
     public long shown() {
-        return Math.max(start, end - hidden);
+        return Math.max(start, Math.min(end - hidden, replicated));
     }
 
     /**

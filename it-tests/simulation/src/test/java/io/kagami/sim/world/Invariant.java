@@ -49,5 +49,11 @@ public enum Invariant {
     /** A stop needs no source, and makes the partitions writable from every state. */
     FAILOVER,
     /** After a passed check, a failover succeeds and loses no more than the check has stated. */
-    READINESS
+    READINESS,
+    /** A visible record has the same offset and content on the target of a push, or its partition has failed and is not handed over. */
+    IDENTICAL_PUSH,
+    /** A push fails only after a foreign write, a request that outlasts its wait, or a loss of acknowledged records. */
+    NO_NEEDLESS_FAILURE,
+    /** A handover leaves one writable side, which has every acknowledged record, group offset and config. */
+    COMPLETE_HANDOVER
 }

@@ -1,0 +1,180 @@
+package io.kagami.sim.push;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.push.PushWorld.GROUP;
+import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
+import static io.kagami.sim.push.PushWorld.TOPIC;
+import static io.kagami.sim.push.PushWorld.refusal;
+import static io.kagami.sim.push.PushWorld.simulate;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.source.WriteFault;
+import io.kagami.sim.world.Node;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class HandoverTest {
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aTopicMakesTwoRoundTrips(int nodes) {
+        simulate(nodes, world -> {
+            world.configs.putAll(Map.of("message.timestamp.type", "LogAppendTime", "max.message.bytes", "2000"));
+            world.mirrorTopic();
+            for (int trip = 1; trip <= 2; trip++) {
+                world.drain();
+                world.writer.write(15);
+                ok(world.operator.push(TOPIC));
+                world.setConfig("retention.ms", trip + "000000000");
+                world.writer.write(5);
+                world.commitOffsets();
+                world.handOver();
+                assertThat(world.describe()).isEmpty();
+            }
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 50, 120_000})
+    void aTopicOfNoMirrorIsHandedOver(int startOffset) {
+        simulate(world -> {
+            world.createLocalTopic(startOffset);
+            world.writer.write(10);
+            assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS))).contains(StatusCode.NOT_PUSHED);
+            ok(world.operator.push(TOPIC));
+            world.commitOffsets();
+            world.handOver();
+        });
+    }
+
+    @Test
+    void aTopicOfAnotherMirrorIsHandedOver() {
+        simulate(world -> {
+            world.mirrorTopic();
+            world.drain();
+            world.writer.write(10);
+            Operator other = new Operator(world.simulated, "n", world.mirror.auditor);
+            ok(other.create(Map.of("bootstrap.servers", world.source.bootstrapServers())));
+            ok(other.push(TOPIC));
+            assertThat(refusal(world.operator.push(TOPIC))).contains(StatusCode.TOPIC_PUSHED);
+            assertThat(Operator.errorOf(world.operator.start(TOPIC, Permit.TRUNCATE_LOCAL)))
+                    .isNotZero();
+            assertThat(Operator.errorOf(other.delete())).isNotZero();
+            world.operator = other;
+            world.handOver();
+            assertThat(world.mirror.topic(TOPIC).mirror()).isEqualTo("n");
+        });
+    }
+
+    @Test
+    void noAcknowledgedRecordIsLeftBehind() {
+        simulate(HandoverTest::writeDuringHandover);
+    }
+
+    static void writeDuringHandover(PushWorld world) {
+        world.pushDrainedTopic();
+        CompletableFuture<Object> writes = world.writer.writeInBackground(40, 200);
+        ok(world.operator.handOver(TOPIC, HANDOVER_MS));
+        assertThat(writes).isNotDone();
+        writes.join();
+        world.requireHandedOver();
+    }
+
+    @Test
+    void aTimeoutMakesTheTopicWritableAgain() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.commitOffsets();
+            Applications.Transaction open = world.applications.begin("open", TOPIC, 0);
+            assertTimesOut(world);
+            world.applications.end(open, true);
+
+            world.applications.join(GROUP, TOPIC);
+            assertTimesOut(world);
+            world.applications.leave(GROUP);
+
+            world.source.groups.active.add(GROUP);
+            assertThat(refusal(world.operator.handOver(TOPIC, 5_000))).isNotEmpty();
+            world.requireWritable();
+            world.source.groups.active.clear();
+            world.handOver();
+        });
+    }
+
+    private static void assertTimesOut(PushWorld world) {
+        long beganMs = world.mirror.nowMs();
+        assertThat(refusal(world.operator.handOver(TOPIC, 5_000))).contains(StatusCode.NOT_HANDED_OVER);
+        assertThat(world.mirror.nowMs() - beganMs).isBetween(5_000L, 12_000L);
+        world.requireWritable();
+    }
+
+    @Test
+    void aPauseCancelsAHandover() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.commitOffsets();
+            world.applications.join(GROUP, TOPIC);
+            var handover = world.operator.async(() -> world.operator.handOver(TOPIC, HANDOVER_MS));
+            world.mirror.run(5_000);
+            assertThat(world.describe().orElseThrow().desiredState()).isEqualTo(PushState.HANDING_OVER.name());
+            ok(world.operator.pause(TOPIC));
+            assertThat(Operator.errorOf(handover.join())).isNotZero();
+            world.requireWritable();
+            ok(world.operator.resume(TOPIC));
+            world.applications.leave(GROUP);
+            world.handOver();
+        });
+    }
+
+    /** A step is a metadata record, or a change on the target. The last run has more steps than the handover. */
+    @Test
+    void aHandoverSurvivesACrashAtEachStep() {
+        AtomicBoolean crashed = new AtomicBoolean(true);
+        int steps = 0;
+        while (crashed.get()) {
+            int step = ++steps;
+            simulate(world -> crashed.set(crashAt(world, step)));
+        }
+        assertThat(steps).isGreaterThan(5);
+    }
+
+    private static boolean crashAt(PushWorld world, int step) {
+        world.simulated.describe("The crash follows step " + step);
+        world.configs.put("message.timestamp.type", "LogAppendTime");
+        world.pushDrainedTopic();
+        world.commitOffsets();
+        Node node = world.simulated.node(1);
+        AtomicInteger left = new AtomicInteger(step);
+        Runnable onStep = () -> {
+            if (left.decrementAndGet() == 0) {
+                world.simulated.scheduler().after(0, node::kill);
+            }
+        };
+        world.simulated.onImage(image -> onStep.run());
+        world.target.faults = request -> {
+            if (request instanceof OffsetCommitRequestData || request instanceof IncrementalAlterConfigsRequestData) {
+                onStep.run();
+            }
+            return WriteFault.NONE;
+        };
+        var handover = world.operator.async(() -> world.operator.handOver(TOPIC, HANDOVER_MS));
+        world.mirror.await("the response", handover::isDone);
+        world.mirror.run(2_000);
+        left.set(-1);
+        boolean crashed = !node.running();
+        world.mirror.restartAll();
+        assertThat(world.awaitHandover()).isTrue();
+        return crashed;
+    }
+}

@@ -1,0 +1,223 @@
+package io.kagami.sim.push;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.push.PushWorld.PARTITIONS;
+import static io.kagami.sim.push.PushWorld.TOPIC;
+import static io.kagami.sim.push.PushWorld.codes;
+import static io.kagami.sim.push.PushWorld.refusal;
+import static io.kagami.sim.push.PushWorld.simulate;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.source.WriteFault;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Violation;
+import java.util.List;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A running push. The static scenarios also serve {@link PushMutantsTest}. */
+class PushTest {
+    private static final int IN_FLIGHT_MAX = 5;
+
+    @ParameterizedTest
+    @EnumSource(names = {"REJECTED", "UNACKNOWLEDGED", "LOST_RESPONSE", "LATE"})
+    void aFailedWriteIsNotRepeated(WriteFault fault) {
+        simulate(world -> failWrites(world, fault));
+    }
+
+    static void failWrites(PushWorld world, WriteFault fault) {
+        world.pushDrainedTopic();
+        for (ApiKeys api : List.of(ApiKeys.PRODUCE, ApiKeys.WRITE_TXN_MARKERS)) {
+            world.target.expiryChecks = 1;
+            world.writer.oldBatches = 1;
+            atRequest(world, api, 1, () -> fault);
+            world.writer.produce(0);
+            world.writer.transact(0, false);
+            world.writer.produce(0);
+            assertThat(world.awaitPushed()).isEmpty();
+        }
+    }
+
+    @Test
+    void noBatchOvertakesARejectedOneAfterTheProducerStateHasExpired() {
+        simulate(PushTest::rejectOldRecords);
+    }
+
+    static void rejectOldRecords(PushWorld world) {
+        world.pushDrainedTopic();
+        world.target.expiryChecks = 1;
+        for (int share : List.of(1, 0)) {
+            world.writer.oldBatches = 1;
+            world.writer.produce(0);
+            world.awaitPushed();
+            world.writer.oldBatches = share;
+            atRequest(world, ApiKeys.PRODUCE, 1, () -> WriteFault.REJECTED);
+            stream(world, 10);
+            assertThat(world.awaitPushed()).isEmpty();
+        }
+        assertThat(world.target.expiries).isPositive();
+    }
+
+    @Test
+    void aForeignWriteStopsThePushWithinFiveBatches() {
+        simulate(PushTest::writeBetweenBatches);
+    }
+
+    static void writeBetweenBatches(PushWorld world) {
+        world.pushDrainedTopic();
+        AtomicLong foreignEnd = new AtomicLong();
+        atRequest(world, ApiKeys.PRODUCE, 3, () -> {
+            world.writeForeign(0);
+            foreignEnd.set(world.log(0).end);
+            return WriteFault.NONE;
+        });
+        stream(world, 60);
+        List<Notice> failures = world.awaitPushed();
+        int misplaced = world.log(0).history.tailMap(foreignEnd.get()).size();
+        Violation.require(
+                misplaced <= IN_FLIGHT_MAX,
+                Invariant.IDENTICAL_PUSH,
+                () -> misplaced + " batches follow the foreign write");
+        assertThat(codes(failures)).containsExactly(StatusCode.PUSH_FOREIGN_WRITE);
+    }
+
+    @Test
+    void aForeignWriteFailsAnIdlePartitionUntilTheTopicIsRecreated() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            long offset = world.log(1).end;
+            world.writeForeign(1);
+            world.mirror.run(10_000);
+            assertThat(world.status(1).error().values()).containsEntry("offset", Long.toString(offset));
+            assertThat(codes(world.operator.describe().health().notes())).contains(StatusCode.PUSH_FAILED);
+
+            world.mirror.crash(false);
+            assertThat(codes(world.awaitPushed())).containsExactly(StatusCode.PUSH_FOREIGN_WRITE);
+            assertThat(refusal(world.operator.handOver(TOPIC, 5_000, Permit.FORCE)))
+                    .isNotEmpty();
+            world.requireWritable();
+            ok(world.operator.recover(TOPIC));
+            assertThat(world.awaitPushed()).hasSize(1);
+
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            assertThat(world.salvaged(1)).containsKey(offset);
+            assertThat(world.awaitPushed()).isEmpty();
+            world.handOver();
+        });
+    }
+
+    @Test
+    void recordsThatTheTargetHasLostArePushedAgainOnRequest() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.mayFail.add(0);
+            world.target.elect(world.log(0), world.log(0).history.lastKey());
+            assertThat(codes(world.awaitPushed())).containsExactly(StatusCode.PUSH_TARGET_TRUNCATED);
+            ok(world.operator.recover(TOPIC));
+            assertThat(world.awaitPushed()).isEmpty();
+        });
+    }
+
+    @Test
+    void aReplacedTopicFailsThePush() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.mayFail.addAll(List.of(0, 1));
+            world.source.create(TOPIC, PARTITIONS);
+            assertThat(codes(world.awaitPushed())).containsOnly(StatusCode.PUSH_TARGET_REPLACED);
+            assertThat(world.source.logs(TOPIC)).allMatch(log -> log.end == 0);
+        });
+    }
+
+    @Test
+    void theThrottleLimitsTheRate() {
+        simulate(world -> {
+            world.mirror.configs.put("throttle.rate", "500000");
+            world.createLocalTopic(0);
+            for (int i = 0; i < 12; i++) {
+                world.writer.produce(
+                        i % PARTITIONS,
+                        Compression.NONE,
+                        new SimpleRecord(world.source.env.wallMs(), new byte[500_000]));
+            }
+            ok(world.operator.push(TOPIC));
+            long beganMs = world.mirror.nowMs();
+            world.awaitPushed();
+            assertThat(world.mirror.nowMs() - beganMs).isBetween(7_000L, 18_000L);
+        });
+    }
+
+    @Test
+    void aPausedOrEndedPushWritesNothingAndContinuesLater() {
+        simulate(world -> {
+            world.configs.put("message.timestamp.type", "LogAppendTime");
+            world.pushDrainedTopic();
+            ok(world.operator.pause(TOPIC));
+            assertSilent(world);
+            assertThat(world.status(0).state()).isEqualTo(PushState.PAUSED.name());
+            ok(world.operator.resume(TOPIC));
+            world.awaitPushed();
+
+            ok(world.operator.push(TOPIC, Permit.OFF));
+            assertSilent(world);
+            assertThat(world.describe()).isEmpty();
+            world.requireConfigsRestored();
+            ok(world.operator.push(TOPIC));
+            world.handOver();
+        });
+    }
+
+    @Test
+    void aChangedRecordFailsVerifyAndTheHandover() {
+        simulate(PushTest::changeRecord);
+    }
+
+    /** The offsets and the producer stay the same, so only a comparison finds it. */
+    static void changeRecord(PushWorld world) {
+        world.pushDrainedTopic();
+        assertThat(world.operator.cli("mirrors", "verify", MirrorWorld.MIRROR).exitCode())
+                .isZero();
+        world.source.configs.get(TOPIC).put("message.timestamp.type", "LogAppendTime");
+        world.mayFail.add(0);
+        world.writer.produce(0);
+        world.mirror.run(1_000);
+        assertThat(world.operator.cli("mirrors", "verify", MirrorWorld.MIRROR).exitCode())
+                .isNotZero();
+        world.operator.handOver(TOPIC, 10_000);
+        assertThat(world.awaitHandover()).isFalse();
+    }
+
+    private static void assertSilent(PushWorld world) {
+        long end = world.log(0).end;
+        world.writer.produce(0);
+        world.mirror.run(6_000);
+        assertThat(world.log(0).end).isEqualTo(end);
+    }
+
+    /** Writes several batches per round trip to the target. */
+    private static void stream(PushWorld world, int batches) {
+        world.source.links().forEach(link -> link.delay(40, 0));
+        for (int i = 0; i < batches; i++) {
+            world.writer.produce(0);
+            world.mirror.run(15);
+        }
+    }
+
+    private static void atRequest(PushWorld world, ApiKeys api, int number, Supplier<WriteFault> fault) {
+        AtomicInteger seen = new AtomicInteger();
+        world.target.faults = request ->
+                request.apiKey() == api.id && seen.incrementAndGet() == number ? fault.get() : WriteFault.NONE;
+    }
+}

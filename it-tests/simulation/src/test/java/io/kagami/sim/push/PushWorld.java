@@ -1,0 +1,425 @@
+package io.kagami.sim.push;
+
+import static io.kagami.sim.mirror.Operator.ok;
+
+import io.kagami.mirror.core.GroupRules.There;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.Seeds;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.disk.SimFileSystem;
+import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.mirror.ReplicaLog;
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.Target;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.Violation;
+import io.kagami.sim.world.World;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+
+/** A {@link MirrorWorld} whose source is also the target of a push, with one topic and one group. */
+final class PushWorld {
+    static final String TOPIC = "t0";
+    static final String GROUP = "g";
+    static final int PARTITIONS = 2;
+    static final long PATIENCE_MS = 180_000;
+    static final long HANDOVER_MS = 60_000;
+    private static final long POLL_MS_MAX = 3_000;
+
+    final World simulated;
+    final MirrorWorld mirror;
+    final Source source;
+    final Target target;
+
+    final Applications applications;
+    final Writer writer;
+    /** The overrides that the topic is created with, and that the target must have after a handover. */
+    final Map<String, String> configs = new TreeMap<>();
+    /** The partitions for which a failure has a reason. */
+    final Set<Integer> mayFail = new TreeSet<>();
+
+    /** Of the mirror that pushes. */
+    Operator operator;
+
+    private final List<PushAudit> audits = new ArrayList<>();
+    private final Map<Integer, Long> groupOffsets = new TreeMap<>();
+    private int handovers;
+
+    PushWorld(World simulated, int nodes) {
+        this.simulated = simulated;
+        this.mirror = new MirrorWorld(
+                simulated,
+                nodes,
+                Map.of(
+                        "log.cleaner.backoff.ms",
+                        "1000",
+                        "replica.lag.time.max.ms",
+                        "4000",
+                        "offsets.topic.num.partitions",
+                        "1",
+                        "transaction.state.log.num.partitions",
+                        "1",
+                        "mirror.state.topic.num.partitions",
+                        "1"));
+        this.source = mirror.source;
+        this.target = new Target(source);
+        this.operator = mirror.operator;
+        this.applications = mirror.applications;
+        this.writer = new Writer(this, "writer");
+        source.holes = 0;
+        mirror.configs.keySet().removeAll(Set.of("fetch.max.bytes", "fetch.response.max.bytes"));
+    }
+
+    static void simulate(Consumer<PushWorld> scenario) {
+        simulate(1, scenario);
+    }
+
+    static void simulate(int nodes, Consumer<PushWorld> scenario) {
+        Seeds.range(1).forEach(seed -> run(seed, nodes, scenario));
+    }
+
+    static void run(long seed, int nodes, Consumer<PushWorld> scenario) {
+        World.run(seed, simulated -> scenario.accept(new PushWorld(simulated, nodes)));
+    }
+
+    /** Creates the topic on the source, with a committed and an aborted transaction, and mirrors it. */
+    void mirrorTopic() {
+        source.create(TOPIC, PARTITIONS);
+        source.configs.put(TOPIC, new TreeMap<>(configs));
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            log(partition).appendTransactional(900);
+            source.produce(log(partition), 2);
+            log(partition).endTransaction(900, partition == 0);
+            source.groups.commit(GROUP, TOPIC, partition, 1, log(partition).epoch);
+        }
+        mirror.startMirror();
+        mirror.awaitEqual();
+        startAudits();
+    }
+
+    void drain() {
+        ok(operator.drain(TOPIC, HANDOVER_MS));
+    }
+
+    /** Fails over while the source is down, and lets it return with what the action has appended. */
+    void failOver(Runnable tail) {
+        source.stopAll();
+        tail.run();
+        ok(operator.stop(TOPIC));
+        source.startAll();
+    }
+
+    /** Creates the topic on Kagami only. Its first partition starts at this offset. */
+    void createLocalTopic(int startOffset) {
+        mirror.startMirror();
+        applications.admin.createTopic(TOPIC, PARTITIONS, simulated.nodes().size(), configs);
+        if (startOffset > 0) {
+            SimpleRecord[] deleted = new SimpleRecord[startOffset];
+            Arrays.fill(deleted, new SimpleRecord(source.env.wallMs(), new byte[0], new byte[0]));
+            applications.retry(() -> applications.records.produce(
+                    new TopicPartition(TOPIC, 0),
+                    null,
+                    MemoryRecords.withRecords(Compression.lz4().build(), deleted)));
+            deleteRecords(0, startOffset);
+        }
+        mirror.await("the topic", () -> mirror.topic(TOPIC) != null);
+        startAudits();
+    }
+
+    /** Drains the topic, writes to it, and pushes it back to the end. */
+    void pushDrainedTopic() {
+        mirrorTopic();
+        drain();
+        writer.write(6);
+        ok(operator.push(TOPIC));
+        awaitPushed();
+    }
+
+    private void startAudits() {
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            audits.add(new PushAudit(mirror, TOPIC, partition));
+        }
+    }
+
+    PushAudit audit(int partition) {
+        return audits.get(partition);
+    }
+
+    SourceLog log(int partition) {
+        return source.log(TOPIC, partition);
+    }
+
+    void deleteRecords(int partition, long offset) {
+        applications.retry(() -> applications.records.deleteBefore(new TopicPartition(TOPIC, partition), offset));
+    }
+
+    /** Commits the end of each partition on Kagami. */
+    void commitOffsets() {
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            groupOffsets.put(partition, audit(partition).end());
+            applications.commit(GROUP, TOPIC, partition, groupOffsets.get(partition));
+        }
+    }
+
+    void setConfig(String key, String value) {
+        mirror.setTopicConfig(TOPIC, key, value);
+        configs.put(key, value);
+    }
+
+    void writeForeign(int partition) {
+        simulated.note("FAULT", "a foreign write lands in partition " + partition + " at " + log(partition).end);
+        mayFail.add(partition);
+        source.produce(log(partition));
+    }
+
+    /** The records in the salvage files that the ledger names. */
+    Map<Long, SimpleRecord> salvaged(int partition) {
+        mirror.auditor.audit();
+        Map<Long, SimpleRecord> records = new TreeMap<>();
+        for (LedgerEntry entry : mirror.ledger()) {
+            if (entry.kind() == LedgerEntry.Kind.TARGET_SALVAGED && entry.partition() == partition) {
+                try (SimFileSystem files =
+                        simulated.node(entry.salvaged().broker()).machine().files()) {
+                    MemoryRecords.readableRecords(ByteBuffer.wrap(Files.readAllBytes(
+                                    files.getPath(entry.salvaged().path()))))
+                            .records()
+                            .forEach(record -> records.put(record.offset(), new SimpleRecord(record)));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        }
+        return records;
+    }
+
+    /** Empty if the topic is not pushed. Each failure in the description must have a reason. */
+    Optional<MirrorTopicDescription> describe() {
+        Optional<MirrorTopicDescription> push = applications.client.retry(PATIENCE_MS, () -> {
+            MirrorDescription description = operator.describe();
+            RequestFailed.check(description.errorCode(), description.errorMessage());
+            return description.pushes().stream().findAny();
+        });
+        push.ifPresent(topic -> topic.partitions()
+                .forEach(row -> Violation.require(
+                        !is(row, PushState.FAILED) || (mayFail.contains(row.partition()) && row.error() != null),
+                        Invariant.NO_NEEDLESS_FAILURE,
+                        row::toString)));
+        return push;
+    }
+
+    MirrorPartitionDescription status(int partition) {
+        return describe().orElseThrow().partitions().get(partition);
+    }
+
+    static boolean is(MirrorPartitionDescription row, PushState state) {
+        return state.name().equals(row.state());
+    }
+
+    /** Waits until each partition has failed, or is identical on the target and described so. Returns the failures. */
+    List<Notice> awaitPushed() {
+        List<MirrorPartitionDescription> rows = new ArrayList<>();
+        boolean settled = poll(() -> {
+            rows.clear();
+            describe().ifPresent(topic -> rows.addAll(topic.partitions()));
+            return rows.size() == PARTITIONS
+                    && !target.hasDelayedWrites()
+                    && rows.stream().allMatch(row -> is(row, PushState.FAILED) || isPushed(row));
+        });
+        for (MirrorPartitionDescription row : settled ? List.<MirrorPartitionDescription>of() : rows) {
+            if (!is(row, PushState.FAILED)) {
+                requireIdentical(row.partition(), log(row.partition()).end);
+            }
+        }
+        Violation.require(settled, Invariant.PROGRESS, () -> "The push does not catch up: " + rows);
+        return rows.stream()
+                .filter(row -> is(row, PushState.FAILED))
+                .map(MirrorPartitionDescription::error)
+                .toList();
+    }
+
+    private boolean isPushed(MirrorPartitionDescription row) {
+        long end = mirror.log(TOPIC, row.partition()).end();
+        return is(row, PushState.PUSHING)
+                && row.lag() == 0
+                && row.sourceOffset() == end
+                && log(row.partition()).end == end
+                && audit(row.partition()).difference(end).isEmpty();
+    }
+
+    void requireIdentical(int partition, long end) {
+        Optional<String> difference = audit(partition).difference(end);
+        Violation.require(difference.isEmpty(), Invariant.IDENTICAL_PUSH, difference::get);
+    }
+
+    /** For a condition that sends requests. Returns false on a timeout. */
+    boolean poll(BooleanSupplier condition) {
+        long deadlineMs = mirror.nowMs() + PATIENCE_MS;
+        for (long pauseMs = 100; !condition.getAsBoolean(); pauseMs = Math.min(POLL_MS_MAX, pauseMs * 3 / 2)) {
+            if (mirror.nowMs() > deadlineMs) {
+                return false;
+            }
+            mirror.run(pauseMs);
+        }
+        return true;
+    }
+
+    void handOver() {
+        ok(operator.handOver(TOPIC, HANDOVER_MS));
+        requireHandedOver();
+    }
+
+    /** Waits until no handover runs, and checks the side that it has left writable. Returns whether that is the target. */
+    boolean awaitHandover() {
+        Violation.require(
+                poll(() -> mirror.auditor.operations().running().isEmpty()
+                        && describe()
+                                .filter(topic -> PushState.HANDING_OVER.name().equals(topic.desiredState()))
+                                .isEmpty()),
+                Invariant.PROGRESS,
+                () -> "The handover does not end");
+        boolean handedOver = mirror.topic(TOPIC).mirrored();
+        if (handedOver) {
+            requireHandedOver();
+        } else {
+            requireWritable();
+        }
+        return handedOver;
+    }
+
+    void requireWritable() {
+        require(receipts().size() == handovers, () -> "The topic has a receipt, but was not handed over");
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            require(accepts(partition), () -> "The topic is read-only, but was not handed over");
+        }
+    }
+
+    private boolean accepts(int partition) {
+        try {
+            writer.produce(partition);
+            return true;
+        } catch (RequestFailed e) {
+            if (e.error() != Errors.INVALID_REQUEST) {
+                throw e;
+            }
+            return false;
+        }
+    }
+
+    private List<Receipt> receipts() {
+        return applications.client.retry(PATIENCE_MS, operator::receipts).stream()
+                .filter(Receipt::handover)
+                .toList();
+    }
+
+    void requireHandedOver() {
+        List<Receipt> receipts = receipts();
+        require(receipts.size() == ++handovers, () -> "Handover " + handovers + " leaves the receipts " + receipts);
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            long end = receipts.get(handovers - 1).partitions().get(partition).endOffset();
+            PushAudit audit = audit(partition);
+            require(!accepts(partition), () -> audit + " is writable after its handover");
+            require(
+                    audit.lostBelow(end).isEmpty(),
+                    () -> audit + " was handed over without the acknowledged offsets " + audit.lostBelow(end));
+            require(
+                    log(partition).end == end || mayFail.contains(partition),
+                    () -> audit + " does not end at " + end + " on the target");
+            requireIdentical(partition, end);
+        }
+        groupOffsets.forEach((partition, offset) -> {
+            There commit = source.groups.committed.getOrDefault(GROUP, Map.of()).get(new At(TOPIC, partition));
+            require(
+                    commit != null && commit.offset() == offset && commit.leaderEpoch() == -1,
+                    () -> "The group has committed " + offset + ", but the target has " + commit);
+        });
+        requireConfigsRestored();
+        requireMirrored();
+    }
+
+    void requireConfigsRestored() {
+        Map<String, String> expected = new TreeMap<>(source.defaults);
+        expected.putAll(configs);
+        require(
+                target.configs(TOPIC).equals(expected),
+                () -> "The target has " + source.configs.get(TOPIC) + " instead of " + configs);
+    }
+
+    private void requireMirrored() {
+        source.logs(TOPIC).forEach(source::produce);
+        mirror.await("the copy back", () -> IntStream.range(0, PARTITIONS)
+                .allMatch(partition -> simulated.nodes().stream().allMatch(node -> isMirrored(node, partition))));
+        require(
+                mirror.ledger().stream().allMatch(entry -> entry.kind() == LedgerEntry.Kind.TARGET_SALVAGED),
+                () -> "The ledger has " + mirror.ledger());
+        groupOffsets.forEach((partition, offset) ->
+                mirror.await("the group's offset", () -> mirror.committed(GROUP, TOPIC, partition) == offset));
+    }
+
+    /** Kagami need not copy back what it had deleted, and may have compacted the rest. */
+    private boolean isMirrored(Node node, int partition) {
+        ReplicaLog copy = mirror.auditor.log(node.id(), mirror.topic(TOPIC), partition);
+        SourceLog log = log(partition);
+        return copy != null
+                && copy.end() == log.end
+                && copy.start() <= Math.max(log.start, audit(partition).start())
+                && (configs.containsKey("cleanup.policy")
+                        || log.history.tailMap(copy.start()).values().stream()
+                                .allMatch(batch -> copy.batches().containsKey(batch.base())))
+                && copy.batches().values().stream()
+                        .allMatch(batch -> mirror.auditor.isCopy(mirror.topic(TOPIC), partition, batch));
+    }
+
+    private static void require(boolean holds, Supplier<String> otherwise) {
+        Violation.require(holds, Invariant.COMPLETE_HANDOVER, otherwise);
+    }
+
+    static List<StatusCode> codes(MirrorResponse response) {
+        return codes(response.topics().stream()
+                .flatMap(topic -> topic.causes().stream())
+                .toList());
+    }
+
+    static List<StatusCode> codes(List<Notice> notices) {
+        return notices.stream().map(notice -> StatusCode.valueOf(notice.code())).toList();
+    }
+
+    /** Asserts that the command has failed, and returns the reasons. */
+    static List<StatusCode> refusal(MirrorResponse response) {
+        if (Operator.errorOf(response) == 0) {
+            throw new AssertionError("The command succeeded: " + response);
+        }
+        return codes(response);
+    }
+}

@@ -1,0 +1,140 @@
+package io.kagami.sim.source;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
+import org.apache.kafka.common.record.internal.RecordBatch;
+
+/** The appends to one partition of a target, and their replication. */
+final class TargetLog {
+    private final Target target;
+    private final Environment env;
+    private final SourceLog log;
+    private final List<Waiter> waiters = new ArrayList<>();
+    private ProducerStates producers = new ProducerStates();
+    private long producersEnd;
+    /** A new leader's high watermark may be lower, but it has all these records. */
+    private long committed;
+
+    record Appended(Errors error, long baseOffset) {
+        static Appended failed(Errors error) {
+            return new Appended(error, -1);
+        }
+    }
+
+    private record Waiter(RecordBatch batch, Consumer<Appended> done) {}
+
+    TargetLog(Target target, Environment env, SourceLog log) {
+        this.target = target;
+        this.env = env;
+        this.log = log;
+    }
+
+    /** Includes what a scenario has appended directly. Kafka's periodic expiry may have run at any time. */
+    ProducerStates producers() {
+        log.history.tailMap(producersEnd).values().forEach(batch -> producers.apply(batch.decode()));
+        producersEnd = log.end;
+        if (env.chance(target.expiryChecks) && producers.expire(env.wallMs() - Target.PRODUCER_EXPIRATION_MS)) {
+            env.note("producer state expires at offset " + log.end);
+            target.expiries++;
+        }
+        return producers;
+    }
+
+    ProducerStates producersOfFollower() {
+        ProducerStates lagging = new ProducerStates();
+        log.history.headMap(log.shown()).values().forEach(batch -> lagging.apply(batch.decode()));
+        return lagging;
+    }
+
+    /** Reports an error at once, and a success when the batch is replicated. */
+    void append(MemoryRecords records, Consumer<Appended> done) {
+        MutableRecordBatch batch = records.batches().iterator().next();
+        ProducerStates states = producers();
+        Optional<RecordBatch> duplicate = states.duplicateOf(batch);
+        if (duplicate.isEmpty()) {
+            if (states.check(batch) != Errors.NONE) {
+                done.accept(Appended.failed(states.check(batch)));
+                return;
+            }
+            log.replicated = log.shown();
+            batch.setLastOffset(log.end + batch.lastOffset() - batch.baseOffset());
+            batch.setPartitionLeaderEpoch(log.epoch);
+            log.put(records);
+        }
+        waiters.add(new Waiter(duplicate.orElse(batch), done));
+        replicate();
+    }
+
+    private void replicate() {
+        long end = log.end;
+        int epoch = log.epoch;
+        env.after(1L + env.random.nextInt(target.replicationMsMax), () -> {
+            if (log.epoch == epoch) {
+                log.replicated = Math.max(log.replicated, end);
+                List<Waiter> done = waiters.stream()
+                        .filter(waiter -> waiter.batch().nextOffset() <= end)
+                        .toList();
+                waiters.removeIf(waiter -> waiter.batch().nextOffset() <= end);
+                if (waiters.isEmpty()) {
+                    log.replicated = Long.MAX_VALUE;
+                }
+                done.forEach(waiter -> waiter.done()
+                        .accept(new Appended(Errors.NONE, waiter.batch().baseOffset())));
+            }
+        });
+    }
+
+    /** The offsets at which the log of an in-sync follower may end. */
+    List<Long> followerEnds() {
+        committed = Math.max(committed, log.shown());
+        return Stream.concat(log.history.tailMap(committed).keySet().stream(), Stream.of(log.end))
+                .toList();
+    }
+
+    /** The new leader has its own producer state, in which nothing has expired yet, and an older high watermark. */
+    void elect(long end, Runnable election) {
+        committed = Math.min(end, Math.max(committed, log.shown()));
+        log.truncate(end);
+        log.replicated = Objects.requireNonNullElse(log.history.lowerKey(committed), committed);
+        producers = new ProducerStates();
+        producersEnd = 0;
+        election.run();
+        List<Waiter> deposed = List.copyOf(waiters);
+        waiters.clear();
+        deposed.forEach(waiter -> waiter.done().accept(Appended.failed(Errors.NOT_LEADER_OR_FOLLOWER)));
+        replicate();
+    }
+
+    /** The aborted transactions that end at this offset or later. A marker without records aborts none. */
+    List<AbortedTransaction> abortedFrom(long offset) {
+        List<AbortedTransaction> aborted = new ArrayList<>();
+        Map<Long, Long> open = new HashMap<>();
+        for (SourceLog.Batch stored : log.history.values()) {
+            RecordBatch batch = stored.decode();
+            if (batch.isControlBatch()) {
+                Long first = open.remove(batch.producerId());
+                if (first != null
+                        && stored.base() >= offset
+                        && ControlRecordType.parse(batch.iterator().next().key()) == ControlRecordType.ABORT) {
+                    aborted.add(new AbortedTransaction()
+                            .setProducerId(batch.producerId())
+                            .setFirstOffset(first));
+                }
+            } else if (batch.isTransactional()) {
+                open.putIfAbsent(batch.producerId(), stored.base());
+            }
+        }
+        return aborted;
+    }
+}
