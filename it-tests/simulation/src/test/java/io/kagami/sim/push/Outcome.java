@@ -1,0 +1,21 @@
+package io.kagami.sim.push;
+
+/** What the push swarm must reach, so that its invariants are not checked in vain. */
+enum Outcome {
+    DRAINED_TARGET,
+    RECREATED_TARGET,
+    EMPTY_TARGET,
+    /** A leader on Kagami was replaced while its process lived on. */
+    DEPOSED_PUSHER,
+    LOST_RESPONSE,
+    LATE_WRITE,
+    DROPPED_APPEND,
+    EXPIRED_PRODUCER,
+    /** The target has a wrong record, and the partition has failed. */
+    DETECTED_MISPLACEMENT,
+    FAILED_PARTITION,
+    FAILED_HANDOVER,
+    /** A handover succeeded although a fault has hit it. */
+    DISTURBED_HANDOVER,
+    HANDOVER
+}

@@ -1,0 +1,174 @@
+package io.kagami.sim.push;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
+import static io.kagami.sim.push.PushWorld.TOPIC;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.Notice;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Violation;
+import io.kagami.sim.world.World;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/** Applications write to a pushed topic while faults hit both clusters. Then it is handed over, first under faults, and if that fails, without. */
+final class PushSwarm {
+    private final PushWorld world;
+    private final Mix mix;
+    private final Consumer<Outcome> outcomes;
+    private final SplittableRandom random;
+    private final List<Writer> writers;
+    private final PushFaults faults;
+
+    private PushSwarm(World simulated, Mix mix, Consumer<Outcome> outcomes) {
+        this.world = new PushWorld(simulated, mix.nodes());
+        this.mix = mix;
+        this.outcomes = outcomes;
+        this.random = simulated.scheduler().newRandom();
+        this.writers = List.of(new Writer(world, "first"), new Writer(world, "second"));
+        this.faults = new PushFaults(world, mix, outcomes);
+        for (Writer writer : writers) {
+            writer.oldBatches = mix.oldBatches();
+            writer.transactions = mix.transactions();
+        }
+        world.configs.putAll(mix.configs());
+        world.target.expiryChecks = mix.expiryChecks();
+        world.target.replicationMsMax = mix.replicationMsMax();
+        world.mirror.auditor.allowInFlight(PushWorld.PATIENCE_MS);
+    }
+
+    /** Returns the hash of the run. */
+    static long run(long seed, Consumer<Outcome> outcomes) {
+        return World.run(seed, simulated -> {
+            Mix mix = Mix.draw(simulated.scheduler().newRandom());
+            simulated.describe(mix.toString());
+            new PushSwarm(simulated, mix, outcomes).run();
+        });
+    }
+
+    private void run() {
+        startPush();
+        int rounds = random.nextInt(1, 3);
+        for (int round = 1; round <= rounds; round++) {
+            if (round == rounds && mix.hazard() != Mix.Hazard.NONE) {
+                faults.armHazard();
+            }
+            for (int left = random.nextInt(1, 4); left > 0; left--) {
+                faults.arm(Mix.pick(random, mix.events()));
+            }
+            write(8).join();
+            world.mirror.run(500);
+            faults.end();
+            if (!world.awaitPushed().isEmpty()) {
+                repair();
+            }
+        }
+        world.mayFail.clear();
+        handOver();
+        reached(Outcome.EXPIRED_PRODUCER, world.target.expiries > 0);
+        reached(Outcome.DROPPED_APPEND, world.target.droppedAppends > 0);
+    }
+
+    private void startPush() {
+        if (mix.origin() == Mix.Origin.LOCAL) {
+            boolean deletable = !"compact".equals(mix.configs().get("cleanup.policy"));
+            world.createLocalTopic(
+                    !deletable ? 0 : mix.configs().isEmpty() && random.nextBoolean() ? 10_100 : random.nextInt(40));
+            outcomes.accept(Outcome.EMPTY_TARGET);
+        } else if (mix.origin() == Mix.Origin.DRAIN) {
+            world.mirrorTopic();
+            world.drain();
+            outcomes.accept(Outcome.DRAINED_TARGET);
+        } else {
+            world.mirrorTopic();
+            world.failOver(() -> world.source.produce(world.log(0), random.nextInt(1, 4)));
+        }
+        write(6).join();
+        if (mix.configs().containsKey("cleanup.policy")) {
+            world.mirror.run(1_500);
+        }
+        if (mix.origin() == Mix.Origin.DISASTER) {
+            recreate();
+        } else {
+            ok(world.operator.push(TOPIC));
+        }
+    }
+
+    private CompletableFuture<Void> write(int batches) {
+        int pauseMsMax = Mix.pick(random, List.of(20, 100, 300));
+        return CompletableFuture.allOf(writers.stream()
+                .map(writer -> writer.writeInBackground(batches, pauseMsMax))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    private void recreate() {
+        SourceLog before = world.log(0);
+        world.insist(() -> world.operator.push(TOPIC, Permit.RECREATE));
+        reached(Outcome.RECREATED_TARGET, world.log(0) != before);
+    }
+
+    /** A failed partition blocks the handover until the operator follows its remedy. */
+    private void repair() {
+        outcomes.accept(Outcome.FAILED_PARTITION);
+        reached(Outcome.DETECTED_MISPLACEMENT, world.mayFail.stream().anyMatch(partition -> world.audit(partition)
+                .difference(world.log(partition).end)
+                .isPresent()));
+        MirrorResponse response = world.operator.handOver(TOPIC, 3_000, Permit.FORCE);
+        Violation.require(
+                Operator.errorOf(response) != 0 && !world.awaitHandover(),
+                Invariant.IDENTICAL_PUSH,
+                () -> "A failed partition is handed over");
+        world.insist(() -> world.operator.recover(TOPIC));
+        if (!world.awaitPushed().isEmpty()) {
+            recreate();
+        }
+        List<Notice> failures = world.awaitPushed();
+        Violation.require(failures.isEmpty(), Invariant.NO_NEEDLESS_FAILURE, () -> "The repair leaves " + failures);
+    }
+
+    private void handOver() {
+        world.commitOffsets();
+        world.setConfig("retention.ms", "900000000");
+        int faultsBefore = faults.started();
+        faults.aimAtHandover();
+        faults.arm(random.nextInt(3) == 0 ? Mix.Event.KILL : Mix.pick(random, mix.events()));
+        CompletableFuture<Void> writes = write(random.nextInt(5));
+        boolean succeeded = attemptHandover(random.nextInt(3) == 0 ? random.nextInt(2_000) : HANDOVER_MS);
+        writes.join();
+        faults.end();
+        if (world.awaitHandover()) {
+            reached(Outcome.DISTURBED_HANDOVER, faults.started() > faultsBefore);
+        } else {
+            Violation.require(
+                    !succeeded, Invariant.COMPLETE_HANDOVER, () -> "The topic is writable after a successful handover");
+            outcomes.accept(Outcome.FAILED_HANDOVER);
+            world.awaitPushed();
+            world.handOver();
+        }
+        outcomes.accept(Outcome.HANDOVER);
+    }
+
+    private boolean attemptHandover(long timeoutMs) {
+        try {
+            MirrorResponse response = world.operator.handOver(TOPIC, timeoutMs);
+            world.simulated.note("operator", response.toString());
+            return Operator.errorOf(response) == 0;
+        } catch (RequestFailed e) {
+            world.simulated.note("operator", e.getMessage());
+            return false;
+        }
+    }
+
+    private void reached(Outcome outcome, boolean condition) {
+        if (condition) {
+            outcomes.accept(outcome);
+        }
+    }
+}
