@@ -47,7 +47,8 @@ public final class CommandText {
         return escaped.equals(topic) || topic.startsWith("-") ? "(" + escaped + ")" : escaped;
     }
 
-    private static String quoted(String value) {
+    /** The value as one argument. */
+    public static String quoted(String value) {
         return UNQUOTED.matcher(value).matches() ? value : "'" + value.replace("'", "'\\''") + "'";
     }
 }

@@ -1,0 +1,99 @@
+package io.kagami.cli.export;
+
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.status.CommandText;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeConfigsRequestData;
+import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
+
+/** What was exported of a topic, and how to create it on Kafka. */
+public record ExportedTopic(String name, Map<String, String> configs, List<PartitionExport.Result> partitions) {
+    private static final byte TOPIC_SOURCE = 1;
+    private static final byte DEFAULT_SOURCE = 5;
+
+    /** With Kafka's own defaults for these, it could delete the loaded records. */
+    private static final Set<String> ALWAYS = Set.of("cleanup.policy", "retention.ms", "retention.bytes");
+
+    /** These affect the records, so they also carry over from a broker's config. */
+    private static final Set<String> INHERITED = Set.of(
+            "delete.retention.ms",
+            "min.compaction.lag.ms",
+            "max.compaction.lag.ms",
+            "max.message.bytes",
+            "message.timestamp.type");
+
+    /** Kagami's own keys, those that depend on the cluster, and those with which a rebuilt index could overflow. */
+    private static final Pattern LOCAL =
+            Pattern.compile("(mirror|remote|local)\\..*|.*\\.replicas|.*index.*|unclean\\.leader\\.election\\.enable");
+
+    /** The configs that the topic should have on Kafka. */
+    public static Map<String, String> configsOf(Wire wire, String topic) {
+        DescribeConfigsRequestData request = new DescribeConfigsRequestData()
+                .setResources(List.of(new DescribeConfigsResource()
+                        .setResourceType(ConfigResource.Type.TOPIC.id())
+                        .setResourceName(topic)
+                        .setConfigurationKeys(null)));
+        DescribeConfigsResult result = wire.read(
+                wire.client().sendToAny(request),
+                reply -> ((DescribeConfigsResponseData) reply.body()).results().get(0));
+        wire.check(
+                result.errorCode(),
+                result.errorMessage(),
+                "The export needs DescribeConfigs on topic " + topic + ", which failed");
+        Map<String, String> configs = new TreeMap<>();
+        result.configs().stream()
+                .filter(config ->
+                        config.value() != null && !LOCAL.matcher(config.name()).matches())
+                .filter(config -> ALWAYS.contains(config.name())
+                        || config.configSource() == TOPIC_SOURCE
+                        || (INHERITED.contains(config.name()) && config.configSource() != DEFAULT_SOURCE))
+                .forEach(config -> configs.put(config.name(), config.value()));
+        return configs;
+    }
+
+    public long records() {
+        return partitions.stream().mapToLong(PartitionExport.Result::records).sum();
+    }
+
+    public long bytes() {
+        return partitions.stream().mapToLong(PartitionExport.Result::bytes).sum();
+    }
+
+    public String createCommand() {
+        return "kafka-topics.sh --bootstrap-server \"$KAFKA\" --create --topic=" + name + " --partitions "
+                + partitions.size() + " --replication-factor 1"
+                + configs.entrySet().stream()
+                        .map(config -> " --config " + CommandText.quoted(config.getKey()) + "="
+                                + CommandText.quoted(config.getValue()))
+                        .collect(Collectors.joining());
+    }
+
+    public Map<String, Object> json() {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("topic", name);
+        json.put("configs", configs);
+        json.put(
+                "partitions",
+                partitions.stream().map(ExportedTopic::partitionJson).toList());
+        return json;
+    }
+
+    private static Map<String, Object> partitionJson(PartitionExport.Result result) {
+        Map<String, Object> json = new LinkedHashMap<>();
+        json.put("partition", result.partition());
+        json.put("startOffset", result.startOffset());
+        json.put("endOffset", result.endOffset());
+        json.put("records", result.records());
+        json.put("bytes", result.bytes());
+        return json;
+    }
+}

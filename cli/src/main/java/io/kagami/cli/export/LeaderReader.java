@@ -1,0 +1,179 @@
+package io.kagami.cli.export;
+
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.records.RecordBatches;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
+import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
+import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Sends {@code read_committed} requests for one partition, and follows its leader. Blocks; for one thread. */
+final class LeaderReader {
+    private static final long EARLIEST = -2;
+    private static final long LATEST = -1;
+    private static final int FETCH_BYTES = 4 << 20;
+    private static final int BACKOFF_MS = 250;
+    private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(2);
+
+    private final Wire wire;
+    private final ClusterMetadata.Topic topic;
+    private PartitionInfo partition;
+
+    LeaderReader(Wire wire, ClusterMetadata.Topic topic, PartitionInfo partition) {
+        this.wire = wire;
+        this.topic = topic;
+        this.partition = partition;
+    }
+
+    /** A failure that no retry can fix. */
+    private static final class Permanent extends Refused {
+        private static final long serialVersionUID = 1L;
+
+        Permanent(String message) {
+            super(message);
+        }
+    }
+
+    long startOffset() {
+        return listOffset(EARLIEST);
+    }
+
+    long lastStableOffset() {
+        return listOffset(LATEST);
+    }
+
+    private long listOffset(long timestamp) {
+        return retry(() -> {
+            ListOffsetsPartition wanted = new ListOffsetsPartition()
+                    .setPartitionIndex(partition.partition())
+                    .setCurrentLeaderEpoch(partition.leaderEpoch())
+                    .setTimestamp(timestamp);
+            ListOffsetsRequestData request = new ListOffsetsRequestData()
+                    .setReplicaId(-1)
+                    .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
+                    .setTopics(
+                            List.of(new ListOffsetsTopic().setName(topic.name()).setPartitions(List.of(wanted))));
+            ListOffsetsPartitionResponse result =
+                    wire.ask(partition.leader(), request, reply -> ((ListOffsetsResponseData) reply.body())
+                            .topics()
+                            .get(0)
+                            .partitions()
+                            .get(0));
+            check(result.errorCode());
+            return result.offset();
+        });
+    }
+
+    /**
+     * Returns at least one batch, or empty if retention or a truncation has removed the position from the log.
+     *
+     * @param lastEpoch the leader epoch of the previous batch, or -1
+     */
+    Optional<PartitionData> fetch(long offset, int lastEpoch) {
+        return retry(() -> {
+            FetchPartition wanted = new FetchPartition()
+                    .setPartition(partition.partition())
+                    .setCurrentLeaderEpoch(partition.leaderEpoch())
+                    .setFetchOffset(offset)
+                    .setLastFetchedEpoch(lastEpoch)
+                    .setPartitionMaxBytes(FETCH_BYTES);
+            FetchRequestData request = new FetchRequestData()
+                    .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
+                    .setMaxWaitMs(BACKOFF_MS)
+                    .setMinBytes(1)
+                    .setMaxBytes(FETCH_BYTES)
+                    .setTopics(List.of(new FetchTopic()
+                            .setTopic(topic.name())
+                            .setTopicId(topic.topicId())
+                            .setPartitions(List.of(wanted))));
+            return wire.ask(partition.leader(), request, reply -> read((FetchResponseData) reply.body(), offset));
+        });
+    }
+
+    private static Optional<PartitionData> read(FetchResponseData response, long offset) {
+        check(response.errorCode());
+        // A throttled response has no partitions.
+        PartitionData data = response.responses().stream()
+                .flatMap(each -> each.partitions().stream())
+                .findFirst()
+                .orElseGet(PartitionData::new);
+        if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()
+                || data.divergingEpoch().epoch() >= 0) {
+            return Optional.empty();
+        }
+        check(data.errorCode());
+        ByteBuffer batches = RecordBatches.bytes(data.records());
+        if (!batches.hasRemaining()) {
+            throw new Refused("The leader returns no records at offset " + offset + ".");
+        }
+        // The response's buffer is released after this call.
+        ByteBuffer copy = ByteBuffer.allocate(batches.remaining()).put(batches).flip();
+        return Optional.of(data.setRecords(RecordBatches.toRecords(copy)));
+    }
+
+    private static void check(short errorCode) {
+        Errors error = Errors.forCode(errorCode);
+        if (error == Errors.NONE) {
+            return;
+        }
+        String text = Wire.sentence(errorCode, null)
+                + (error == Errors.TOPIC_AUTHORIZATION_FAILED ? ". Grant Read on the topic." : ".");
+        throw error.exception() instanceof RetriableException ? new Refused(text) : new Permanent(text);
+    }
+
+    private <T> T retry(Supplier<T> request) {
+        long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
+        for (boolean first = true; ; first = false) {
+            try {
+                if (!first) {
+                    refreshLeader();
+                }
+                if (partition.leader() < 0) {
+                    throw new Refused("The partition has no leader. Start the nodes that have its replicas.");
+                }
+                return request.get();
+            } catch (Refused e) {
+                if (e instanceof Permanent
+                        || System.nanoTime() - deadline > 0
+                        || Thread.currentThread().isInterrupted()) {
+                    throw e;
+                }
+            }
+            if (!first) {
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(BACKOFF_MS));
+            }
+        }
+    }
+
+    private void refreshLeader() {
+        ClusterMetadata.Topic current =
+                wire.metadata(List.of(topic.name())).topics().get(topic.name());
+        check(current == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION.code() : current.errorCode());
+        if (!current.topicId().equals(topic.topicId())) {
+            throw new Permanent("The topic was deleted and created again. Repeat the export.");
+        }
+        partition = current.partitions().stream()
+                .filter(each -> each.partition() == partition.partition())
+                .findFirst()
+                .orElse(partition);
+    }
+}
