@@ -82,6 +82,12 @@ final class SalvageFiles {
                         out.write(bytes.duplicate(), 0);
                         out.force();
                     }
+                    // The caller may delete the only other copy.
+                    MessageDigest expected = sha256();
+                    expected.update(bytes.duplicate());
+                    if (!HexFormat.of().formatHex(expected.digest()).equals(digestOf(temporary))) {
+                        throw new IOException("the file differs from what was written to it");
+                    }
                     return bytes.remaining();
                 })
                 .orElseThrow(() -> new IllegalArgumentException("no bytes to keep"));

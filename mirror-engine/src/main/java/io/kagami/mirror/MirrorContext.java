@@ -9,11 +9,13 @@ import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -70,6 +72,17 @@ public sealed class MirrorContext permits LeaderContext {
 
     public SyncedOffsets synced() {
         return ports.synced();
+    }
+
+    public LocalPushes pushes() {
+        return ports.pushes();
+    }
+
+    /** Empty unless this mirror pushes the topic. */
+    public Optional<LocalPushes.PushedTopic> pushed(String topic) {
+        return pushes().find(topic)
+                .filter(found ->
+                        found.push().isActive() && found.push().mirror().equals(name));
     }
 
     public Leadership leadership() {

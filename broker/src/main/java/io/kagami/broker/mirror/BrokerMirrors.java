@@ -15,6 +15,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.broker.mirror.ports.ClusterGroups;
+import io.kagami.broker.mirror.ports.ClusterPushes;
 import io.kagami.broker.mirror.ports.LocalBroker;
 import io.kagami.broker.mirror.ports.MirrorChanges;
 import io.kagami.broker.mirror.ports.SalvageLoop;
@@ -72,6 +73,7 @@ public final class BrokerMirrors implements AutoCloseable {
     private final MirrorChanges changes;
     private final RunningMirrors engine;
     private final SalvageLoop salvage;
+    private final ClusterPushes pushes;
     private final Inspections inspections;
     private final RecordVerifier verifier;
     private final Supplier<EngineOptions> options;
@@ -98,9 +100,16 @@ public final class BrokerMirrors implements AutoCloseable {
         ledger.start();
         this.changes = new MirrorChanges(cluster, node.clock(), later);
         this.local = new LocalBroker(cluster, partitions, salvage, changes);
+        this.pushes = new ClusterPushes(cluster, partitions);
         this.engine = new RunningMirrors(
                 new BrokerPorts(
-                        local, metadata, states, ledger, new ClusterGroups(cluster, calls, groups, local), states),
+                        local,
+                        metadata,
+                        states,
+                        ledger,
+                        new ClusterGroups(cluster, calls, groups, local),
+                        states,
+                        pushes),
                 calls::on,
                 options.engine().get(),
                 options.credentials(),
@@ -232,6 +241,7 @@ public final class BrokerMirrors implements AutoCloseable {
         engine.close();
         changes.close();
         salvage.close();
+        pushes.close();
         verifier.close();
         states.close();
         ledger.close();

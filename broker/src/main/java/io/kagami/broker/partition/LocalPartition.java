@@ -82,6 +82,9 @@ final class LocalPartition implements Replica {
     /** A stop is recorded and has not made the partition writable yet. */
     private boolean stopping;
 
+    /** Read-only for a handover. Open transactions can still end. */
+    private boolean handingOver;
+
     private final PendingTruncation truncation;
 
     /**
@@ -318,6 +321,10 @@ final class LocalPartition implements Replica {
             CompletableFuture<Appended> written = new CompletableFuture<>();
             settle(written, () -> {
                 refuseUnlessWritable();
+                if (handingOver && !BatchHeader.control(batches, batches.position())) {
+                    throw new InvalidRequestException(
+                            "Topic " + topic + " is read-only: it is being handed over to another cluster.");
+                }
                 if (!precondition.getAsBoolean()) {
                     return null;
                 }
@@ -636,6 +643,7 @@ final class LocalPartition implements Replica {
         PartitionImage image = topicImage.partition(number);
         mirror = topicImage.mirror();
         rules = newRules;
+        handingOver = topicImage.handingOver();
         stopping = image.mirroring().readOnly() && !topicImage.mirrored();
         // A node that skips images can miss the release between a stop and a new start.
         mirrorClosed &= stopping;

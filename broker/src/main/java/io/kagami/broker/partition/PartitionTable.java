@@ -324,6 +324,7 @@ public final class PartitionTable implements Partitions {
                     || minIsr != existing.role().minIsr()
                     || reconfigured
                     || topic.desired() != old.desired()
+                    || topic.handingOver() != old.handingOver()
                     || !Objects.equals(topic.mirror(), old.mirror())) {
                 work.add(onLoop(existing, () -> {
                     existing.follow(topic, minIsr, rules);
@@ -609,7 +610,7 @@ public final class PartitionTable implements Partitions {
                 all.add(new Cleanable(
                         each.toString(),
                         log,
-                        () -> cleanBound(each, log),
+                        () -> Math.min(cleanBound(each, log), pushedEnd(each)),
                         each.role()::removalBound,
                         each.owner(),
                         () -> onOwner(each, PartitionTable::requireOnline)));
@@ -652,6 +653,15 @@ public final class PartitionTable implements Partitions {
         boolean suspended =
                 mirroredTopic(partition).isPresent() && !cleaning.allows(partition.topicId(), log.options());
         return suspended ? Math.min(bound, log.view().startOffset()) : bound;
+    }
+
+    /** Compaction waits for a push, or the target could miss a tombstone. */
+    private long pushedEnd(LocalPartition partition) {
+        return image.topic(partition.topicId())
+                .filter(TopicImage::pushed)
+                .map(topic ->
+                        topic.push().partitions().get(partition.partition()).confirmedOffset())
+                .orElse(Long.MAX_VALUE);
     }
 
     /** Whether the durable state says that the partition is aligned with its source and follows it. */

@@ -69,7 +69,7 @@ public record EffectiveConfigs(Map<String, String> values, Set<String> overridde
         return isSyncedWhenInherited(key) || REPORTED_KEYS.contains(key);
     }
 
-    private static boolean isSyncedWhenInherited(String key) {
+    static boolean isSyncedWhenInherited(String key) {
         return RetentionRules.CLEANING_KEYS.contains(key) || ADMISSION_KEYS.contains(key);
     }
 }

@@ -7,4 +7,5 @@ public record BrokerPorts(
         MirrorJournal journal,
         LossLedger ledger,
         LocalGroups groups,
-        SyncedOffsets synced) {}
+        SyncedOffsets synced,
+        LocalPushes pushes) {}

@@ -39,9 +39,11 @@ public interface LocalCluster {
             return permits.contains(Permit.RESTORE);
         }
 
-        /** Whether the last command asked to copy the topic again from the start. */
+        /** Whether the last command has removed records in order to copy them again. */
         public boolean isRecopying() {
-            return permits.contains(Permit.RECOPY) || permits.contains(Permit.FROM_SCRATCH);
+            return permits.contains(Permit.RECOPY)
+                    || permits.contains(Permit.FROM_SCRATCH)
+                    || permits.contains(Permit.HANDOVER);
         }
     }
 

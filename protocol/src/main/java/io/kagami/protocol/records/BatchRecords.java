@@ -8,9 +8,9 @@ import java.util.function.Consumer;
 
 /** Reads the records of a batch of format version 2. Every length is checked against the bytes that are there. */
 final class BatchRecords {
-    private static final int HEADER_BYTES = 61;
-    private static final int BASE_TIMESTAMP_AT = 27;
-    private static final int COUNT_AT = 57;
+    static final int HEADER_BYTES = 61;
+    static final int BASE_TIMESTAMP_AT = 27;
+    static final int COUNT_AT = 57;
     private static final int RECORD_BYTES_MIN = 7;
 
     private final BatchView batch;

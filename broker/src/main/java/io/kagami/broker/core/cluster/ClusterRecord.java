@@ -38,6 +38,7 @@ public sealed interface ClusterRecord
                 ClusterRecord.ProducerIdsAllocated,
                 ClusterRecord.ProducerIdsRaised,
                 ClusterRecord.SecurityChange,
+                PushRecord,
                 ReplicationChange {
     /** Names the cluster; once. */
     record ClusterIdSet(String clusterId) implements ClusterRecord {}

@@ -109,6 +109,8 @@ public final class ClusterRecordCodec {
             header(out, 14).int64(r.nextProducerId());
         } else if (record instanceof ClusterRecord.SecurityChange r) {
             SecurityCodec.write(header(out, SecurityCodec.typeOf(r)), r);
+        } else if (record instanceof PushRecord r) {
+            PushCodec.write(out, r);
         } else if (record instanceof ReplicationChange r) {
             ReplicationCodec.write(header(out, ReplicationCodec.typeOf(r)), r);
         } else {
@@ -139,7 +141,7 @@ public final class ClusterRecordCodec {
         }
     }
 
-    private static ByteWriter header(ByteWriter out, int type) {
+    static ByteWriter header(ByteWriter out, int type) {
         return out.int16(type).int16(VERSION);
     }
 
@@ -184,6 +186,8 @@ public final class ClusterRecordCodec {
             case 27 -> new OperationStored(in.string(), in.int32(), OperationTable.readOperation(in));
             case 28 -> new RestoresFinished(in.list(in::uuid), in.int64());
             case 29 -> new MirrorsApplied(in.list(() -> new MirrorReplacement(in.string(), in.string(), in.strings())));
+            case PushCodec.STARTED, PushCodec.STAGES_CHANGED, PushCodec.PROGRESSED, PushCodec.FINISHED ->
+                PushCodec.read(type, in);
             case SecurityCodec.ACLS, SecurityCodec.CREDENTIALS, SecurityCodec.QUOTAS -> SecurityCodec.read(type, in);
             default ->
                 throw new IllegalStateException("unknown type of metadata record: " + type

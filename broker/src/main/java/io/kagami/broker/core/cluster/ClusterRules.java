@@ -28,6 +28,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -94,6 +95,8 @@ public final class ClusterRules {
             return clusterId(state, r);
         } else if (record instanceof ReplicationChange r) {
             return ReplicationRules.check(state, r).orElse(null);
+        } else if (record instanceof PushRecord r) {
+            return PushRules.check(state, r);
         } else if (record instanceof TopicCreated r) {
             return orBadReplicas(topicCreated(state, r), state, r.replicas());
         } else if (record instanceof TopicDeleted r) {
@@ -239,7 +242,7 @@ public final class ClusterRules {
                         Errors.INVALID_REQUEST,
                         "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
                                 + "': stop mirroring it before you delete it.")
-                : null;
+                : PushRules.ofPushed(topic);
     }
 
     private static Refusal topicGrown(ClusterState state, TopicGrown record) {
@@ -249,6 +252,9 @@ public final class ClusterRules {
         }
         if ((topic.mirrored() || stopping(state, topic)) && !record.byMirror()) {
             return growthOfAMirrorTopic(topic);
+        }
+        if (topic.pushed()) {
+            return PushRules.ofPushed(topic);
         }
         if (record.firstPartition() != topic.partitions()) {
             return Refusal.of(
@@ -319,6 +325,14 @@ public final class ClusterRules {
         if (!state.mirrors().containsKey(record.name())) {
             return unknownMirror(record.name());
         }
+        Optional<TopicImage> pushed = state.topics().values().stream()
+                .filter(topic -> topic.pushedBy(record.name()))
+                .min(Comparator.comparing(TopicImage::name));
+        if (pushed.isPresent()) {
+            return Refusal.of(
+                    MirrorError.CLUSTER_MIRROR_NOT_EMPTY,
+                    PushRules.ofPushed(pushed.get()).message());
+        }
         List<String> active = state.topicsOf(record.name()).values().stream()
                 .filter(topic -> topic.mirrored() || stopping(state, topic))
                 .map(TopicImage::name)
@@ -344,6 +358,9 @@ public final class ClusterRules {
             return Refusal.of(
                     MirrorError.INVALID_CLUSTER_MIRROR_STATE,
                     "Topic '" + topic.name() + "' is still being stopped. Retry when all its partitions are STOPPED.");
+        }
+        if (topic.pushed()) {
+            return PushRules.ofPushed(topic);
         }
         boolean here = record.mirror().equals(topic.mirror());
         if (!here && topic.mirrored()) {

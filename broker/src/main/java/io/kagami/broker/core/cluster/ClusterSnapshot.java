@@ -7,12 +7,13 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Map.Entry;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
     private static final short VERSION = 10;
-    /** Has no directory stamps, lost replicas, incidents or operations. It is still written while a cluster has nodes that cannot read a later one. */
+    /** Has no directory stamps, lost replicas, incidents, operations or pushes. It is still written while a cluster has nodes that cannot read a later one. */
     private static final short VERSION_9 = 9;
     /** Has no {@link Mirroring} either, and is written for the same reason. */
     private static final short VERSION_8 = 8;
@@ -135,6 +136,9 @@ public final class ClusterSnapshot {
                 ReplicationCodec.write(out, partition.mirroring());
             }
         });
+        if (version >= VERSION) {
+            out.list(Stream.ofNullable(topic.push()).toList(), push -> PushCodec.write(out, push));
+        }
     }
 
     private static TopicImage readTopic(ByteReader in, short version) {
@@ -154,6 +158,12 @@ public final class ClusterSnapshot {
         }
         Mirroring initial = topic.partition(0).mirroring();
         return topic.withPartitions(in.list(() -> ReplicationCodec.readPartition(in, version >= VERSION)
-                .with(version >= VERSION_9 ? ReplicationCodec.readMirroring(in) : initial)));
+                        .with(version >= VERSION_9 ? ReplicationCodec.readMirroring(in) : initial)))
+                .withPush(
+                        version >= VERSION
+                                ? in.list(() -> PushCodec.readPush(in)).stream()
+                                        .findFirst()
+                                        .orElse(null)
+                                : null);
     }
 }

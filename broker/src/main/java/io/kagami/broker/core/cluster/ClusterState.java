@@ -288,7 +288,8 @@ public final class ClusterState implements ClusterImage {
                         r.mirror() == null ? Uuid.ZERO_UUID : r.sourceTopicId(),
                         r.mirror() == null ? 0 : index,
                         Set.of(),
-                        created(aboveThoseBefore(r), r.replicas(), r.mirror() != null)));
+                        created(aboveThoseBefore(r), r.replicas(), r.mirror() != null),
+                        null));
                 assign(change -> change.settle(topic(r.id())));
             } else if (record instanceof TopicDeleted r) {
                 retire(topic(r.id()));
@@ -364,6 +365,8 @@ public final class ClusterState implements ClusterImage {
                 });
             } else if (record instanceof RestoresFinished r) {
                 finishRestores(r);
+            } else if (record instanceof PushRecord r) {
+                PushRules.apply(result(), index, r).forEach(this::put);
             } else if (record instanceof OperationStored r) {
                 operations = operations.with(r.mirror(), r.operation(), index);
             } else if (record instanceof ProducerIdsAllocated r) {
@@ -474,7 +477,8 @@ public final class ClusterState implements ClusterImage {
 
         private void adopt(TopicImage topic, TopicAdopted record) {
             put(withMirror(topic, record.mirror(), Desired.MIRRORING, record.sourceTopicId(), index, record.permits())
-                    .mapPartitions(MirroringRules::started));
+                    .mapPartitions(MirroringRules::started)
+                    .withPush(null));
         }
 
         private void finishRestores(RestoresFinished record) {
@@ -540,7 +544,8 @@ public final class ClusterState implements ClusterImage {
                     topic.sourceTopicId(),
                     topic.desiredIndex(),
                     topic.permits(),
-                    topic.partitionImages());
+                    topic.partitionImages(),
+                    topic.push());
         }
 
         private static TopicImage withMirror(
@@ -560,7 +565,8 @@ public final class ClusterState implements ClusterImage {
                     sourceTopicId,
                     desiredIndex,
                     permits,
-                    topic.partitionImages());
+                    topic.partitionImages(),
+                    topic.push());
         }
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Push;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ import org.apache.kafka.common.Uuid;
  * @param desiredIndex metadata index of the record that set {@code desired}; 0 without a mirror
  * @param permits what the operator allowed with that record
  * @param partitionImages by partition number
+ * @param push null unless the topic has been pushed since it was last mirrored
  */
 public record TopicImage(
         String name,
@@ -32,7 +34,8 @@ public record TopicImage(
         Uuid sourceTopicId,
         long desiredIndex,
         Set<Permit> permits,
-        List<PartitionImage> partitionImages) {
+        List<PartitionImage> partitionImages,
+        Push push) {
     public TopicImage {
         configs = OwnTopics.settings(name, configs);
         partitionImages = List.copyOf(partitionImages);
@@ -62,7 +65,8 @@ public record TopicImage(
                 permits,
                 created(leaderEpochs, List.of()).stream()
                         .map(partition -> mirror == null ? partition : MirroringRules.started(partition))
-                        .toList());
+                        .toList(),
+                null);
     }
 
     /** @param replicas of each partition, or empty to leave them unassigned */
@@ -98,7 +102,22 @@ public record TopicImage(
 
     TopicImage withPartitions(List<PartitionImage> changed) {
         return new TopicImage(
-                name, id, incarnation, configs, mirror, desired, sourceTopicId, desiredIndex, permits, changed);
+                name, id, incarnation, configs, mirror, desired, sourceTopicId, desiredIndex, permits, changed, push);
+    }
+
+    TopicImage withPush(Push changed) {
+        return new TopicImage(
+                name,
+                id,
+                incarnation,
+                configs,
+                mirror,
+                desired,
+                sourceTopicId,
+                desiredIndex,
+                permits,
+                partitionImages,
+                changed);
     }
 
     TopicImage mapPartitions(UnaryOperator<PartitionImage> change) {
@@ -115,5 +134,18 @@ public record TopicImage(
     /** Read-only for clients: in a mirror and not desired STOPPED. */
     public boolean mirrored() {
         return mirror != null && desired != Desired.STOPPED;
+    }
+
+    public boolean pushed() {
+        return push != null && push.isActive();
+    }
+
+    public boolean pushedBy(String name) {
+        return pushed() && push.mirror().equals(name);
+    }
+
+    /** Whether a handover has made the topic read-only. */
+    public boolean handingOver() {
+        return push != null && push.stage().isReadOnly();
     }
 }

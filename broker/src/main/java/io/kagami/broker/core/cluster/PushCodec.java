@@ -1,0 +1,119 @@
+package io.kagami.broker.core.cluster;
+
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.TargetConfigs;
+import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
+import io.kagami.mirror.ports.LocalPushes.StageChange;
+import io.kagami.protocol.status.Notice;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+
+/** The bytes of pushes, in metadata records and snapshots. */
+final class PushCodec {
+    static final short STARTED = 60;
+    static final short STAGES_CHANGED = 61;
+    static final short PROGRESSED = 62;
+    static final short FINISHED = 63;
+
+    private PushCodec() {}
+
+    static void write(ByteWriter out, PushRecord record) {
+        if (record instanceof PushRecord.Started r) {
+            write(ClusterRecordCodec.header(out, STARTED).uuid(r.topicId()).int32(r.term()), r.push());
+        } else if (record instanceof PushRecord.StagesChanged r) {
+            ClusterRecordCodec.header(out, STAGES_CHANGED).string(r.mirror()).int32(r.term());
+            out.list(r.changes(), each -> out.uuid(each.topicId())
+                    .int64(each.expectedIndex())
+                    .string(each.stage().name())
+                    .int8(each.paused() ? 1 : 0)
+                    .int8(each.recovers() ? 1 : 0));
+        } else if (record instanceof PushRecord.Progressed r) {
+            ClusterRecordCodec.header(out, PROGRESSED).list(r.reports(), each -> {
+                out.uuid(each.partition().topicId()).int32(each.partition().partition());
+                write(out.int64(each.pushId()).int32(each.electedEpoch()), each.progress());
+            });
+        } else if (record instanceof PushRecord.Finished r) {
+            ClusterRecordCodec.header(out, FINISHED).uuid(r.topicId()).int64(r.expectedIndex());
+            out.list(r.prefixes(), each -> out.int64(each.endOffset()).int32(each.lastEpoch()));
+        } else {
+            throw new AssertionError(record);
+        }
+    }
+
+    static PushRecord read(short type, ByteReader in) {
+        return switch (type) {
+            case STARTED -> new PushRecord.Started(in.uuid(), in.int32(), readPush(in));
+            case STAGES_CHANGED ->
+                new PushRecord.StagesChanged(
+                        in.string(),
+                        in.int32(),
+                        in.list(() -> new StageChange(
+                                in.uuid(),
+                                in.int64(),
+                                Push.Stage.valueOf(in.string()),
+                                in.int8() != 0,
+                                in.int8() != 0)));
+            case PROGRESSED ->
+                new PushRecord.Progressed(in.list(() -> new PushRecord.Report(
+                        new PartitionId(in.uuid(), in.int32()), in.int64(), in.int32(), readProgress(in))));
+            case FINISHED ->
+                new PushRecord.Finished(in.uuid(), in.int64(), in.list(() -> new KeptPrefix(in.int64(), in.int32())));
+            default -> throw new AssertionError(type);
+        };
+    }
+
+    static void write(ByteWriter out, Push push) {
+        out.string(push.mirror()).int64(push.id()).int64(push.index());
+        out.string(push.stage().name()).int8(push.paused() ? 1 : 0);
+        Push.Target target = push.target();
+        out.uuid(target.topicId())
+                .int64(target.producerId())
+                .int64(target.producerExpiryMs())
+                .int32(target.batchBytes());
+        out.strings(target.configs().values())
+                .list(new TreeSet<>(target.configs().overridden()), out::string);
+        out.list(push.partitions(), each -> write(out, each));
+    }
+
+    static Push readPush(ByteReader in) {
+        return new Push(
+                in.string(),
+                in.int64(),
+                in.int64(),
+                Push.Stage.valueOf(in.string()),
+                in.int8() != 0,
+                new Push.Target(
+                        in.uuid(),
+                        in.int64(),
+                        in.int64(),
+                        in.int32(),
+                        new TargetConfigs(in.strings(), Set.copyOf(in.list(in::string)))),
+                in.list(() -> readProgress(in)));
+    }
+
+    private static void write(ByteWriter out, PushProgress progress) {
+        PushProgress.Origin origin = progress.origin();
+        out.int64(origin.commonOffset()).int64(origin.startOffset()).int64(origin.fillOffset());
+        out.int64(progress.compaction().leastOffset())
+                .int64(progress.compaction().mostOffset());
+        out.int64(progress.verifiedOffset()).int64(progress.confirmedOffset());
+        out.int32(progress.generation()).int32(progress.owner());
+        out.list(Stream.ofNullable(progress.failure()).toList(), cause -> out.string(cause.code())
+                .strings(cause.values()));
+    }
+
+    private static PushProgress readProgress(ByteReader in) {
+        return new PushProgress(
+                new PushProgress.Origin(in.int64(), in.int64(), in.int64()),
+                new PushProgress.Compaction(in.int64(), in.int64()),
+                in.int64(),
+                in.int64(),
+                in.int32(),
+                in.int32(),
+                in.list(() -> new Notice(in.string(), in.strings())).stream()
+                        .findFirst()
+                        .orElse(null));
+    }
+}

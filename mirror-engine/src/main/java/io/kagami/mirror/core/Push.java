@@ -1,0 +1,80 @@
+package io.kagami.mirror.core;
+
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.PushState;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * The push of one topic, as the metadata has it. The target's log is the checkpoint; the offsets here only shorten comparisons.
+ *
+ * @param id metadata index of its start
+ * @param index metadata index of the last change by a coordinator, which the next one must name
+ */
+public record Push(
+        String mirror, long id, long index, Stage stage, boolean paused, Target target, List<PushProgress> partitions) {
+    /** The names are stored. */
+    public enum Stage {
+        /** The coordinator sets the target's configs. */
+        PREPARING,
+        PUSHING,
+        /** A handover has made the topic read-only. */
+        CLOSED,
+        /** The logs are equal and the group offsets are committed. The target may have its final configs. */
+        RESTORING,
+        /** The topic belongs to the target, and no timeout reopens it. */
+        HANDED_OVER,
+        /** The coordinator restores the target's configs without a handover. */
+        ENDING,
+        /** Kept so that a later push recognizes its own records. */
+        OFF;
+
+        public boolean isReadOnly() {
+            return this == CLOSED || this == RESTORING || this == HANDED_OVER;
+        }
+    }
+
+    /**
+     * The topic on the target.
+     *
+     * @param batchBytes the size up to which batches are merged
+     * @param configs as they were before the push
+     */
+    public record Target(Uuid topicId, long producerId, long producerExpiryMs, int batchBytes, TargetConfigs configs) {}
+
+    public Push {
+        partitions = List.copyOf(partitions);
+    }
+
+    public boolean isActive() {
+        return stage != Stage.OFF;
+    }
+
+    /** Whether the partition leaders may write to the target. */
+    public boolean writes() {
+        return !paused && (stage == Stage.PUSHING || stage == Stage.CLOSED);
+    }
+
+    /** The failure of the first partition that has one. */
+    public Optional<Notice> failure() {
+        return IntStream.range(0, partitions.size())
+                .filter(number -> partitions.get(number).failure() != null)
+                .mapToObj(number -> partitions.get(number).failure().with(Notice.SUBJECTS, "partition " + number))
+                .findFirst();
+    }
+
+    public Push with(List<PushProgress> changed) {
+        return new Push(mirror, id, index, stage, paused, target, changed);
+    }
+
+    public PushState state() {
+        return switch (stage) {
+            case PREPARING -> paused ? PushState.PAUSED : PushState.PREPARING;
+            case PUSHING -> paused ? PushState.PAUSED : PushState.PUSHING;
+            case CLOSED, RESTORING, HANDED_OVER -> PushState.HANDING_OVER;
+            case ENDING, OFF -> PushState.ENDING;
+        };
+    }
+}

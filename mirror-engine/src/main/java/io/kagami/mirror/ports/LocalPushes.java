@@ -1,0 +1,79 @@
+package io.kagami.mirror.ports;
+
+import io.kagami.log.LogView;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.PushProgress;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+
+/** The metadata and the logs of pushed topics. Any thread, nothing blocks. A change completes when it is applied, or fails with a {@link LocalCluster.Refused}. */
+public interface LocalPushes {
+    record PushedTopic(String name, Uuid topicId, Push push) {
+        public List<MirrorPartition> partitions() {
+            return IntStream.range(0, push.partitions().size())
+                    .mapToObj(number -> new MirrorPartition(push.mirror(), name, topicId, number))
+                    .toList();
+        }
+
+        public StageChange to(Push.Stage stage) {
+            return new StageChange(topicId, push.index(), stage, push.paused(), false);
+        }
+    }
+
+    /**
+     * @param expectedIndex the {@link Push#index} that the change was decided on
+     * @param recovers whether it clears the partitions' failures
+     */
+    record StageChange(Uuid topicId, long expectedIndex, Push.Stage stage, boolean paused, boolean recovers) {}
+
+    /**
+     * What the replicas keep when a topic is mirrored again.
+     *
+     * @param endOffset 0 empties the logs
+     * @param lastEpoch of the batch before that offset
+     */
+    record KeptPrefix(long endOffset, int lastEpoch) {}
+
+    /** The log of a partition that this node leads, at one moment. */
+    record LeaderLog(LogView view, long highWatermark, long lastStableOffset, int leaderEpoch) {
+        /** Below this offset, compaction has removed every replaced record. */
+        public long compactedOffset() {
+            return Math.max(view.compactedTo(), view.removals().endOffset());
+        }
+    }
+
+    /** Of any mirror, and also if it is off. */
+    Optional<PushedTopic> find(String topic);
+
+    /** The active pushes, ordered by name. It visits all topics. */
+    List<PushedTopic> of(String mirror);
+
+    /** Each call of the result names the topics that have or had a push, and have changed since its previous call. */
+    Supplier<List<String>> changedTopics();
+
+    /** Replaces the topic's push, whose index the new one must have, or 0 if there is none. */
+    CompletionStage<?> start(int term, Uuid topicId, Push push);
+
+    /** Makes all changes or none. */
+    CompletionStage<?> change(String mirror, int term, List<StageChange> changes);
+
+    /** Ends a handover: truncates all replicas, and mirrors the topic from the target. */
+    CompletionStage<?> finish(PushedTopic topic, List<KeptPrefix> prefixes);
+
+    /** The current leader may store the next generation, and the owner its own. Completes with false for any other. */
+    CompletionStage<Boolean> store(MirrorPartition partition, long pushId, int electedEpoch, PushProgress progress);
+
+    /** Empty unless this node leads the partition, can read it and knows its high watermark. */
+    Optional<LeaderLog> log(MirrorPartition partition);
+
+    /** Runs work that reads a disk or decompresses batches. Callers bound the number of tasks. */
+    Executor readers();
+
+    /** Calls {@code wake} once, on any thread, when the high watermark passes the offset or the partition changes. Returns what cancels that. */
+    Runnable onAppend(MirrorPartition partition, long highWatermark, Runnable wake);
+}

@@ -1,0 +1,112 @@
+package io.kagami.protocol.records;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
+import org.apache.kafka.common.utils.internals.ByteUtils;
+
+/** Encodes records as batches that any producer could have sent: consecutive offsets, create times and no transaction. Reusable, and not thread-safe. */
+public final class PlainBatches {
+    private static final int LEADER_EPOCH_AT = 12;
+    private static final int ATTRIBUTES_AT = 21;
+    private static final int PRODUCER_ID_AT = 43;
+    private static final int PRODUCER_EPOCH_AT = 51;
+    private static final int TRANSACTIONAL = 0x10;
+
+    /** The length, attributes and deltas of a record. */
+    private static final int RECORD_OVERHEAD_MAX = 21;
+
+    private static final int RETAINED_BYTES_MAX = 2 << 20;
+
+    private ByteBuffer out = ByteBuffer.allocate(BatchRecords.HEADER_BYTES);
+    private int count;
+    private long baseTimestamp;
+    private long maxTimestamp;
+
+    /** The number of records since the last {@link #build}. */
+    public int count() {
+        return count;
+    }
+
+    /** An upper bound of the uncompressed batch with one more record. */
+    public int sizeWith(ByteBuffer content) {
+        return (count == 0 ? BatchRecords.HEADER_BYTES : out.position()) + RECORD_OVERHEAD_MAX + content.remaining();
+    }
+
+    /** @param content from {@link RecordCursor#content} */
+    public void append(long timestamp, ByteBuffer content) {
+        if (count == 0) {
+            out.clear().position(BatchRecords.HEADER_BYTES);
+            baseTimestamp = timestamp;
+            maxTimestamp = timestamp;
+        }
+        if (sizeWith(content) > out.capacity()) {
+            out = ByteBuffer.allocate(Math.max(sizeWith(content), 2 * out.capacity()))
+                    .put(out.flip());
+        }
+        long delta = timestamp - baseTimestamp;
+        ByteUtils.writeVarint(
+                1 + ByteUtils.sizeOfVarlong(delta) + ByteUtils.sizeOfVarint(count) + content.remaining(), out);
+        out.put((byte) 0);
+        ByteUtils.writeVarlong(delta, out);
+        ByteUtils.writeVarint(count++, out);
+        out.put(content.duplicate());
+        maxTimestamp = Math.max(maxTimestamp, timestamp);
+    }
+
+    /** Ends the batch, which is valid until the next append. It has no checksum before {@link #stamp}. */
+    public ByteBuffer build(Codec codec) {
+        ByteBuffer batch = codec == Codec.NONE ? out.slice(0, out.position()) : compressed(codec);
+        batch.duplicate()
+                .putLong(0)
+                .putInt(batch.limit() - LEADER_EPOCH_AT)
+                .putInt(-1)
+                .put(RecordBatch.MAGIC_VALUE_V2)
+                .putInt(0)
+                .putShort((short) codec.id())
+                .putInt(count - 1)
+                .putLong(baseTimestamp)
+                .putLong(maxTimestamp)
+                .putInt(BatchRecords.COUNT_AT, count);
+        count = 0;
+        if (out.capacity() > RETAINED_BYTES_MAX) {
+            out = ByteBuffer.allocate(BatchRecords.HEADER_BYTES);
+        }
+        return batch;
+    }
+
+    private ByteBuffer compressed(Codec codec) {
+        ByteBufferOutputStream bytes = new ByteBufferOutputStream(BatchRecords.HEADER_BYTES + out.position() / 2);
+        bytes.position(BatchRecords.HEADER_BYTES);
+        try (OutputStream stream = codec.compression().wrapForOutput(bytes, RecordBatch.MAGIC_VALUE_V2)) {
+            stream.write(out.array(), BatchRecords.HEADER_BYTES, out.position() - BatchRecords.HEADER_BYTES);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.buffer().flip();
+    }
+
+    /** Makes a batch of format 2 one of this idempotent producer in epoch 0, in place. The caller must have verified its old checksum. */
+    public static ByteBuffer stamp(ByteBuffer batch, long producerId, int sequence) {
+        batch.putLong(0, 0)
+                .putInt(LEADER_EPOCH_AT, -1)
+                .putLong(PRODUCER_ID_AT, producerId)
+                .putShort(PRODUCER_EPOCH_AT, (short) 0);
+        return withoutTransaction(batch, sequence);
+    }
+
+    /** A copy of a committed batch that is visible without its transaction's marker. */
+    public static ByteBuffer committed(BatchView batch) {
+        ByteBuffer copy =
+                ByteBuffer.allocate(batch.sizeInBytes()).put(batch.bytes()).flip();
+        return batch.transactional() ? withoutTransaction(copy, batch.baseSequence()) : copy;
+    }
+
+    private static ByteBuffer withoutTransaction(ByteBuffer batch, int sequence) {
+        batch.putShort(ATTRIBUTES_AT, (short) (batch.getShort(ATTRIBUTES_AT) & ~TRANSACTIONAL));
+        return BatchBuilder.withSequence(batch, sequence);
+    }
+}

@@ -1,0 +1,109 @@
+package io.kagami.protocol.records;
+
+import java.nio.BufferUnderflowException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
+import org.apache.kafka.common.utils.internals.ByteUtils;
+
+/** Steps through the records of one batch of any format version without decoding their content, which therefore keeps its exact bytes. */
+public final class RecordCursor {
+    private static final int INFLATED_BYTES_MAX = 128 << 20;
+
+    private final BatchView batch;
+    private final ByteBuffer in;
+    private final long baseOffset;
+    private final long baseTimestamp;
+    private final boolean appendTime;
+    private int left;
+    private long offset = -1;
+    private long timestamp;
+    private int contentAt;
+
+    /** @throws MalformedRecords if the batch cannot be decompressed */
+    public RecordCursor(BatchView batch) {
+        this.batch = batch.magic() < 2 ? upgraded(batch) : batch;
+        ByteBuffer bytes = this.batch.bytes();
+        this.in = Inflater.inflate(
+                this.batch,
+                bytes.slice(BatchRecords.HEADER_BYTES, bytes.limit() - BatchRecords.HEADER_BYTES),
+                INFLATED_BYTES_MAX);
+        this.baseOffset = this.batch.baseOffset();
+        this.baseTimestamp = bytes.getLong(BatchRecords.BASE_TIMESTAMP_AT);
+        this.appendTime = this.batch.logAppendTime();
+        this.left = bytes.getInt(BatchRecords.COUNT_AT);
+    }
+
+    private static BatchView upgraded(BatchView legacy) {
+        List<RecordView> records = legacy.records(INFLATED_BYTES_MAX);
+        try (MemoryRecordsBuilder builder = MemoryRecords.builder(
+                ByteBuffer.allocate(legacy.sizeInBytes() + BatchRecords.HEADER_BYTES),
+                Compression.NONE,
+                TimestampType.CREATE_TIME,
+                records.get(0).offset())) {
+            records.forEach(record ->
+                    builder.appendWithOffset(record.offset(), record.timestamp(), record.key(), record.value()));
+            return RecordBatches.of(builder.build().buffer()).get(0);
+        } catch (IllegalArgumentException e) {
+            throw new MalformedRecords(legacy + " cannot be converted to format 2: " + e.getMessage(), e);
+        }
+    }
+
+    /**
+     * Returns false after the last record.
+     *
+     * @throws MalformedRecords if the record does not fit its batch
+     */
+    public boolean next() {
+        if (left <= 0) {
+            return false;
+        }
+        left--;
+        try {
+            int end = ByteUtils.readVarint(in) + in.position();
+            in.get(); // attributes
+            long created = baseTimestamp + ByteUtils.readVarlong(in);
+            long next = baseOffset + ByteUtils.readVarint(in);
+            if (next <= offset || next < baseOffset || next > batch.lastOffset() || end < in.position()) {
+                throw new MalformedRecords(batch + " has an invalid record at offset " + next);
+            }
+            offset = next;
+            timestamp = appendTime ? batch.maxTimestamp() : created;
+            contentAt = in.position();
+            in.position(end);
+            return true;
+        } catch (BufferUnderflowException | IllegalArgumentException e) {
+            throw new MalformedRecords("a record exceeds " + batch, e);
+        }
+    }
+
+    public long offset() {
+        return offset;
+    }
+
+    /** As a consumer sees it. */
+    public long timestamp() {
+        return timestamp;
+    }
+
+    /** A view of the encoded key, value and headers. */
+    public ByteBuffer content() {
+        return in.slice(contentAt, in.position() - contentAt);
+    }
+
+    /** A view, or null. */
+    public ByteBuffer key() {
+        ByteBuffer content = content();
+        int length = ByteUtils.readVarint(content);
+        return length < 0 ? null : content.slice(content.position(), length);
+    }
+
+    public boolean isTombstone() {
+        ByteBuffer content = content();
+        int keyBytes = Math.max(0, ByteUtils.readVarint(content));
+        return ByteUtils.readVarint(content.position(content.position() + keyBytes)) < 0;
+    }
+}
