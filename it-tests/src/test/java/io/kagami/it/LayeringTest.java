@@ -45,9 +45,9 @@ class LayeringTest {
     private static final List<String> ENGINE_LAYERS = Stream.of(
                     ".runtime",
                     ".coordinator",
-                    ".coordinator.operation",
+                    ".coordinator.push", ".coordinator.operation",
                     ".sync",
-                    ".leader",
+                    ".push", ".leader",
                     ".align",
                     ".fetch",
                     ".source",
@@ -331,7 +331,7 @@ class LayeringTest {
                 .that()
                 .resideInAnyPackage(ENGINE + ".coordinator..", ENGINE + ".sync")
                 .should()
-                .dependOnClassesThat(resideInAnyPackage(ENGINE + ".leader", ENGINE + ".align", ENGINE + ".fetch")
+                .dependOnClassesThat(resideInAnyPackage(ENGINE + ".leader", ENGINE + ".push", ENGINE + ".align", ENGINE + ".fetch")
                         .or(describe(
                                 "give access to logs or partition states",
                                 c -> partitionPorts.contains(c.getFullName()))))

@@ -23,7 +23,11 @@ public interface LogSlice extends AutoCloseable {
 
     /** Copies all into a buffer of its own. */
     default ByteBuffer read() throws IOException {
-        ByteBuffer bytes = ByteBuffer.allocate(sizeInBytes());
+        return readInto(ByteBuffer.allocate(sizeInBytes()));
+    }
+
+    /** Copies all into a buffer whose position is 0 and whose limit is the size. */
+    default ByteBuffer readInto(ByteBuffer bytes) throws IOException {
         while (bytes.hasRemaining()) {
             if (channel().read(bytes, position() + bytes.position()) < 0) {
                 throw new EOFException("the segment ends " + bytes.remaining() + " bytes before its batches do");

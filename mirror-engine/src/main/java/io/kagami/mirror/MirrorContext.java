@@ -78,6 +78,13 @@ public sealed class MirrorContext permits LeaderContext {
         return ports.pushes();
     }
 
+    /** Whether this mirror has pushed the topic since it was last mirrored, which explains the growth of the source's. */
+    public boolean hasPushed(String topic) {
+        return pushes().find(topic)
+                .filter(found -> found.push().mirror().equals(name))
+                .isPresent();
+    }
+
     /** Empty unless this mirror pushes the topic. */
     public Optional<LocalPushes.PushedTopic> pushed(String topic) {
         return pushes().find(topic)

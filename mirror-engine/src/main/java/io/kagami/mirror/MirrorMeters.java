@@ -36,6 +36,8 @@ public final class MirrorMeters {
     private final Counter gapRecords;
     private final Map<Phase, AtomicLong> phases = new EnumMap<>(Phase.class);
     private final LagMeters lag;
+    private final MirrorExecutor executor;
+    private PushMeters push;
     private final AtomicLong refreshedAtMs = new AtomicLong(-1);
 
     private final Map<String, AtomicLong> syncedAtMs = new HashMap<>();
@@ -50,6 +52,7 @@ public final class MirrorMeters {
 
     public MirrorMeters(MeterRegistry registry, String mirror, MirrorExecutor executor) {
         this.registry = registry;
+        this.executor = executor;
         this.tags = Tags.of("mirror", mirror);
         this.gaps = counter("kagami.mirror.retention.gaps", tags);
         this.gapRecords = counter("kagami.mirror.retention.gap.offsets", tags);
@@ -122,6 +125,14 @@ public final class MirrorMeters {
         }
     }
 
+    /** Registers them on the first call, so that a mirror without pushes has none. */
+    public PushMeters push() {
+        if (push == null) {
+            push = new PushMeters(registry, tags, executor);
+        }
+        return push;
+    }
+
     public LagMeters lag() {
         return lag;
     }
@@ -182,6 +193,9 @@ public final class MirrorMeters {
     public void close() {
         meters.forEach(registry::remove);
         lag.close();
+        if (push != null) {
+            push.close();
+        }
     }
 
     private Counter counter(String name, Tags t) {

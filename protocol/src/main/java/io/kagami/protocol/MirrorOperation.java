@@ -70,7 +70,7 @@ public record MirrorOperation(
                     && (next == this
                             || switch (next) {
                                 case STARTING, PREPARING, COMPARING -> this == CHECKING;
-                                case HANDING_OVER -> this == COMPARING;
+                                case HANDING_OVER -> this == CHECKING || this == COMPARING;
                                 case DRAINING -> this == CHECKING || this == SYNCING;
                                 case SYNCING -> this == DRAINING;
                                 case STOPPING -> this == CHECKING || this == DRAINING || this == SYNCING;

@@ -30,6 +30,7 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.runtime.Inspections;
@@ -116,6 +117,7 @@ public final class BrokerMirrors implements AutoCloseable {
                 node.clock(),
                 registry);
         calls.serve(LeaderCalls.class, mirror -> engine.view(LeaderCalls.class, mirror));
+        calls.serve(PushCalls.class, mirror -> engine.view(PushCalls.class, mirror));
         calls.serve(CoordinatorCalls.class, mirror -> engine.view(CoordinatorCalls.class, mirror));
         this.inspections = new Inspections(engine);
         this.verifier = new RecordVerifier(cluster, partitions, calls, inspections);

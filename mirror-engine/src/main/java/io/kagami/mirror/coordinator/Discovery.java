@@ -274,6 +274,7 @@ final class Discovery {
                 throw new AssertionError(finding);
             }
         }
+        blocked.removeIf(mirror::hasPushed);
         if (blocked.isEmpty()) {
             unmirrored.occupied(blocked);
         } else {
@@ -353,7 +354,8 @@ final class Discovery {
             }
         }
         reasons.keySet()
-                .removeIf(topic -> !selected.matches(topic) || source.mirrors().isOwnCopy(topic));
+                .removeIf(topic ->
+                        !selected.matches(topic) || source.mirrors().isOwnCopy(topic) || mirror.hasPushed(topic));
         return reasons;
     }
 

@@ -56,7 +56,10 @@ final class DrainWatch {
         Map<LocalTopic, Receipt> watched = new LinkedHashMap<>();
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
             Receipt receipt = receipts.of(topic);
-            if (receipt != null && receipt.drained() && mirror.executor().nowMs() - receipt.stoppedAtMs() < WATCH_MS) {
+            if (receipt != null
+                    && receipt.drained()
+                    && !mirror.hasPushed(topic.name())
+                    && mirror.executor().nowMs() - receipt.stoppedAtMs() < WATCH_MS) {
                 watched.put(topic, receipt);
             }
         }

@@ -52,7 +52,6 @@ final class MirrorCommands {
             Set<Permit> permits,
             CompletableFuture<List<TopicResult>> response) {
 
-        TopicSelection.of(mirror, words, exclude); // rejects an invalid pattern within this call
         Runnable recover = () ->
                 leaders.broadcast(LeaderCalls::recheckSource, () -> recoverNow(words, exclude, permits, response));
         if (source.isWrongCluster()) {
@@ -126,7 +125,7 @@ final class MirrorCommands {
 
     /** A stopped topic is refused if it is named, and skipped by a pattern. */
     private List<LocalTopic> activeTopics(List<String> words, List<String> exclude, List<TopicResult> refused) {
-        TopicSelection selected = TopicSelection.of(mirror, words, exclude);
+        TopicSelection selected = TopicSelection.withPushes(mirror, words, exclude);
         refused.addAll(selected.refused());
         selected.topics().stream()
                 .filter(topic -> topic.desired() == Desired.STOPPED && words.contains(topic.name()))

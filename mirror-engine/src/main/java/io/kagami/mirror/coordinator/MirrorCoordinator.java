@@ -5,6 +5,7 @@ import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.Operations;
+import io.kagami.mirror.coordinator.push.Pushes;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -12,6 +13,7 @@ import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -36,6 +38,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -54,6 +57,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final Descriptions descriptions;
     private final Operations operations;
     private final Restores restores;
+    private final Pushes pushes;
 
     public MirrorCoordinator(
             int term, MirrorContext mirror, SourceCluster source, MirrorPeers peers, ConfigSync configs) {
@@ -69,6 +73,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
+        this.pushes = new Pushes(mirror, term, source, peers);
         this.operations = new Operations(mirror, term, this::command);
         this.descriptions = new Descriptions(mirror, source, receipts);
     }
@@ -80,6 +85,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         syncs.begin();
         restores.wake();
         operations.resume();
+        onMetadata();
+    }
+
+    public void onMetadata() {
+        pushes.onMetadata();
     }
 
     public void configured() {
@@ -97,7 +107,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             case START -> new StartCommand(mirror, source, leaders, starter, syncs.failoverChanges(), operation);
             case RESTORE -> new RestoreCommand(mirror, starter, syncs.failoverChanges(), restores, operation);
             case STOP, DRAIN -> stops.command(operation);
-            case PUSH, HANDOVER, UNKNOWN ->
+            case PUSH -> pushes.push(operation);
+            case HANDOVER -> pushes.handOver(operation);
+            case UNKNOWN ->
                 throw new Refused(
                         Errors.UNSUPPORTED_VERSION.code(),
                         "The mirror's coordinator does not support this operation. Finish the upgrade of all nodes.");
@@ -112,28 +124,36 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<List<TopicResult>> pause(List<String> topics, List<String> exclude) {
-        return onCurrentMetadata(results -> commands.pause(topics, exclude, results));
+        return onCurrentMetadata(topics, exclude, pushes::pause, results -> commands.pause(topics, exclude, results));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> resume(List<String> topics, List<String> exclude) {
-        return onCurrentMetadata(results -> commands.resume(topics, exclude, results));
+        return onCurrentMetadata(topics, exclude, pushes::resume, results -> commands.resume(topics, exclude, results));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits) {
-        return onCurrentMetadata(results -> commands.recover(topics, exclude, permits, results));
+        return onCurrentMetadata(
+                topics, exclude, pushes::recover, results -> commands.recover(topics, exclude, permits, results));
     }
 
     /** A command that finds nothing to change commits no metadata record, so a deposed coordinator would report success from stale metadata. */
     private CompletionStage<List<TopicResult>> onCurrentMetadata(
-            Consumer<CompletableFuture<List<TopicResult>>> command) {
+            List<String> topics,
+            List<String> exclude,
+            Function<List<PushedTopic>, CompletableFuture<List<TopicResult>>> onPushed,
+            Consumer<CompletableFuture<List<TopicResult>>> onMirrored) {
         CompletableFuture<List<TopicResult>> results = new CompletableFuture<>();
         mirror.onLoop(
                 mirror.leadership().catchUp(),
                 current -> {
                     try {
-                        command.accept(results);
+                        List<PushedTopic> pushed = TopicSelection.withPushes(mirror, topics, exclude)
+                                .pushed();
+                        Stages.forward(
+                                Stages.of(onMirrored).thenCombine(onPushed.apply(pushed), MirrorCoordinator::concat),
+                                results);
                     } catch (Refused e) {
                         results.completeExceptionally(e);
                     }
@@ -160,7 +180,12 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         } else {
             describe.run();
         }
-        return response;
+        return response.thenCombine(
+                pushes.describe(mirror.pushes().of(mirror.name()), withPartitions), MirrorDescription::withPushes);
+    }
+
+    private static <T> List<T> concat(List<T> first, List<T> second) {
+        return Stream.concat(first.stream(), second.stream()).toList();
     }
 
     @Override
@@ -172,7 +197,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         return descriptions.of(
                 statuses,
                 withPartitions,
-                Stream.of(drainWatch.notes(), starter.notes(), discovery.notes())
+                Stream.of(
+                                drainWatch.notes(),
+                                starter.notes(),
+                                discovery.notes(),
+                                pushes.notes(mirror.pushes().of(mirror.name())))
                         .flatMap(List::stream)
                         .toList(),
                 syncs.held(),
@@ -201,7 +230,16 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<VerifyMirrorTopicsResponse> verify(TopicRequest request) {
-        return Stages.of(response -> new TopicVerification(mirror, source, leaders, syncs, request, response).begin());
+        TopicSelection selection = TopicSelection.withPushes(mirror, request.topics(), request.exclude());
+        return Stages.<VerifyMirrorTopicsResponse>of(
+                        response -> new TopicVerification(mirror, source, leaders, syncs, selection, response).begin())
+                .thenCombine(
+                        pushes.verify(selection.pushed()),
+                        (mirrored, pushed) -> new VerifyMirrorTopicsResponse(
+                                (short) 0,
+                                null,
+                                concat(mirrored.ranges(), pushed.ranges()),
+                                concat(mirrored.findings(), pushed.findings())));
     }
 
     @Override
@@ -227,6 +265,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     private Stream<MirrorSync> drains() {
         return operations.list().stream()
+                .filter(operation -> operation.kind() == MirrorOperation.Kind.DRAIN)
                 .map(MirrorOperation::waitingFor)
                 .filter(Objects::nonNull)
                 .map(reason -> new MirrorSync(

@@ -7,6 +7,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
@@ -122,6 +123,18 @@ final class PendingStop {
     }
 
     private void onStopped(LocalTopic topic) {
+        Push.Stage stage = mirror.pushes()
+                .find(topic.name())
+                .map(pushed -> pushed.push().stage())
+                .orElse(Push.Stage.OFF);
+        if (stage.isReadOnly()) {
+            add(TopicResults.invalidState(
+                    topic.name(),
+                    stage == Push.Stage.HANDED_OVER
+                            ? StatusCode.HANDOVER_PENDING.of("it is not mirrored again yet")
+                            : StatusCode.HANDOVER_RUNNING.of()));
+            return;
+        }
         boolean undrained = drains() && !topic.permits().contains(Permit.DRAIN);
         if (undrained && operation.precedes(topic)) {
             add(TopicResults.invalidState(topic.name(), StatusCode.STOPPED_FIRST.of()));

@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
+import io.kagami.mirror.coordinator.push.Pushes;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.FailoverLag;
 import io.kagami.mirror.core.Phase;
@@ -13,6 +14,7 @@ import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.Findings;
@@ -86,7 +88,7 @@ final class ReadinessCheck {
     }
 
     private void select() {
-        selection = TopicSelection.of(mirror, request.topics(), request.exclude());
+        selection = TopicSelection.withPushes(mirror, request.topics(), request.exclude());
         active = selection.topics().stream()
                 .filter(topic -> topic.desired() != Desired.STOPPED)
                 .toList();
@@ -131,7 +133,9 @@ final class ReadinessCheck {
 
     private void readGrowth(Runnable then) {
         Map<LocalTopic, Receipt> stops = new LinkedHashMap<>();
-        stopped().forEach(topic -> stops.computeIfAbsent(topic, receipts::of));
+        stopped().stream()
+                .filter(topic -> !mirror.hasPushed(topic.name()))
+                .forEach(topic -> stops.computeIfAbsent(topic, receipts::of));
         SourceGrowth.read(source, stops, found -> {
             growths = found;
             then.run();
@@ -183,6 +187,15 @@ final class ReadinessCheck {
         selection.refused().forEach(result -> findings.add(Findings.refused(Severity.ERROR, "NO_MATCH", result)));
         if (active.isEmpty() && selection.refused().isEmpty()) {
             add(Severity.ERROR, "NO_MATCH", StatusCode.NO_ACTIVE_TOPIC.of());
+        }
+        Pushes.failure(selection.pushed()).ifPresent(cause -> add(Severity.ERROR, "PUSH", cause));
+        if (!selection.pushed().isEmpty()) {
+            add(
+                    Severity.WARNING,
+                    "PUSH",
+                    StatusCode.TOPIC_PUSHED
+                            .of(mirror.name())
+                            .with(Notice.SUBJECTS, Texts.named(selection.pushed(), PushedTopic::name)));
         }
         findings.addAll(StoppedTopics.findings(stopped(), receipts, growths));
         statuses.notes().forEach(note -> add(Severity.WARNING, "SOURCE", note));

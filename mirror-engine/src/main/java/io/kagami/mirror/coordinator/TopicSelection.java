@@ -4,12 +4,15 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -17,14 +20,38 @@ import org.apache.kafka.common.protocol.Errors;
  * The topics of a mirror that a command's names and patterns select.
  *
  * @param refused the results of names and patterns that select nothing
+ * @param pushed empty unless it was requested
  */
-record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused) {
+record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused, List<PushedTopic> pushed) {
     List<String> names() {
         return topics.stream().map(LocalTopic::name).toList();
     }
 
     static TopicSelection of(MirrorContext mirror, List<String> words, List<String> exclude) {
+        return among(mirror, words, exclude, List.of());
+    }
+
+    /** Also selects the topics that the mirror pushes, and leaves them out of {@link #topics}. */
+    static TopicSelection withPushes(MirrorContext mirror, List<String> words, List<String> exclude) {
+        List<PushedTopic> pushes = mirror.pushes().of(mirror.name());
+        TopicSelection all = among(mirror, words, exclude, pushes);
+        Set<String> names = new HashSet<>(all.names());
+        List<PushedTopic> pushed =
+                pushes.stream().filter(topic -> names.contains(topic.name())).toList();
+        pushed.forEach(topic -> names.remove(topic.name()));
+        return new TopicSelection(
+                all.topics.stream()
+                        .filter(topic -> names.contains(topic.name()))
+                        .toList(),
+                all.refused,
+                pushed);
+    }
+
+    private static TopicSelection among(
+            MirrorContext mirror, List<String> words, List<String> exclude, List<PushedTopic> pushes) {
         Map<String, LocalTopic> destination = new TreeMap<>();
+        pushes.forEach(pushed ->
+                mirror.cluster().topic(pushed.name()).ifPresent(topic -> destination.put(topic.name(), topic)));
         mirror.cluster().topicsOf(mirror.name()).forEach(topic -> destination.put(topic.name(), topic));
         Map<String, LocalTopic> selected = new TreeMap<>();
         List<TopicResult> refused = new ArrayList<>();
@@ -61,7 +88,7 @@ record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused) {
                 .filter(topic -> taken.excludedBy(topic.name()) == null)
                 .sorted(Comparator.comparing(LocalTopic::name))
                 .toList();
-        return new TopicSelection(topics, refused);
+        return new TopicSelection(topics, refused, List.of());
     }
 
     /** @throws Refused if a pattern is invalid */

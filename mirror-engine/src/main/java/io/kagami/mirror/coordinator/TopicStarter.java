@@ -6,10 +6,12 @@ import io.kagami.mirror.core.DiscoveredTopics;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.sync.AclGate;
@@ -217,7 +219,8 @@ final class TopicStarter {
 
     /** Patterns skip excluded topics, and stopped topics of any mirror, which clients may be writing to. */
     private boolean byPattern(String topic) {
-        if (mirror.config().exclude().excludedBy(topic) != null) {
+        if (mirror.config().exclude().excludedBy(topic) != null
+                || mirror.pushed(topic).isPresent()) {
             return false;
         }
         Optional<LocalTopic> local = mirror.cluster().topic(topic);
@@ -396,6 +399,13 @@ final class TopicStarter {
         Optional<LocalTopic> local = mirror.cluster().topic(topic.name());
         if (local.isEmpty()) {
             starts.resolve(topic, configs, done, (all, then) -> create(topic, all, start, then));
+            return;
+        }
+        Optional<Push> push =
+                mirror.pushes().find(topic.name()).map(PushedTopic::push).filter(Push::isActive);
+        if (push.isPresent()) {
+            done.accept(TopicResults.invalidState(
+                    topic.name(), StatusCode.TOPIC_PUSHED.of(push.get().mirror())));
             return;
         }
         LocalTopic destination = local.get();

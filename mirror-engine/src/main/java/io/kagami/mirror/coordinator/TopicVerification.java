@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -51,25 +50,26 @@ final class TopicVerification {
     /** Where the stop of each failed-over partition ended mirroring. Later records are the destination's own. */
     private final Map<MirrorPartition, Long> mirroredEnds = new HashMap<>();
 
-    /** @throws Refused if a pattern is invalid */
     TopicVerification(
             MirrorContext mirror,
             SourceCluster source,
             PartitionLeaders leaders,
             Syncs syncs,
-            TopicRequest request,
+            TopicSelection selection,
             CompletableFuture<VerifyMirrorTopicsResponse> response) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
         this.syncs = syncs;
-        this.selection = TopicSelection.of(mirror, request.topics(), request.exclude());
+        this.selection = selection;
         this.response = response;
     }
 
     void begin() {
         selection.refused().forEach(result -> findings.add(Findings.refused(Severity.UNKNOWN, "NO_MATCH", result)));
-        if (selection.topics().isEmpty() && selection.refused().isEmpty()) {
+        if (selection.topics().isEmpty()
+                && selection.refused().isEmpty()
+                && selection.pushed().isEmpty()) {
             findings.add(new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, StatusCode.NO_TOPIC_SELECTED.of()));
         }
         List<LocalTopic> stopped = selection.topics().stream()

@@ -3,7 +3,7 @@ package io.kagami.mirror.core;
 import io.kagami.protocol.MirrorOperation;
 
 /**
- * A start, stop, drain or restore. A repeated request finds the operation of the first by its id.
+ * A start, stop, drain, restore, push or handover. A repeated request finds the operation of the first by its id.
  *
  * @param timeoutMs how long a drain waits
  */
@@ -20,5 +20,12 @@ public record OperationRequest(String id, MirrorOperation.Kind kind, TopicReques
 
     public boolean isDryRun() {
         return selection.permits().contains(Permit.DRY_RUN);
+    }
+
+    /** The topics of a push or a handover are resolved on arrival, so a repeated request can name other ones. */
+    public boolean repeats(OperationRequest first) {
+        return (kind == MirrorOperation.Kind.PUSH || kind == MirrorOperation.Kind.HANDOVER)
+                ? kind == first.kind && selection.permits().equals(first.selection.permits())
+                : equals(first);
     }
 }

@@ -21,6 +21,9 @@ public record PushProgress(
         Notice failure) {
     public static final int NO_OWNER = -1;
 
+    /** How long a write without a response is expected to be able to reach the target's log. */
+    public static final long FENCE_MS = 30_000;
+
     /**
      * What the plan has found.
      *

@@ -106,6 +106,19 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
         return changes;
     }
 
+    /** The changes that are not in effect. Kafka describes a value in its canonical form, such as 0.5 for 0.50. */
+    public Map<String, String> lacking(Map<String, String> changes) {
+        Map<String, String> lacking = new TreeMap<>(changes);
+        lacking.entrySet()
+                .removeIf(each -> each.getValue() != null
+                        && overridden.contains(each.getKey())
+                        && (!isChangedByPush(each.getKey())
+                                || each.getValue()
+                                        .replaceAll("\\s|^[+0]+(?=\\d)", "")
+                                        .equals(values.get(each.getKey()))));
+        return lacking;
+    }
+
     private String override(String key) {
         return overridden.contains(key) ? values.get(key) : null;
     }

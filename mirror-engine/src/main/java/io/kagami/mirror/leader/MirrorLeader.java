@@ -126,13 +126,22 @@ public final class MirrorLeader implements LeaderCalls {
         active += activePartitions(after) - activePartitions(before);
         pending.compute(delta.name(), (name, earlier) -> after);
         if (before != null) {
-            int kept = after != null && after.topicId().equals(before.topicId()) ? after.partitions() : 0;
+            int kept = after != null && after.topicId().equals(before.topicId()) && !isHandover(before, after)
+                    ? after.partitions()
+                    : 0;
             for (int number = kept; number < before.partitions(); number++) {
                 MirrorPartition id = new MirrorPartition(mirror.name(), before.name(), before.topicId(), number);
                 resign(id);
                 shared.lag().leaderless(id, false);
             }
         }
+    }
+
+    /** What the partitions remember of the source is then out of date. */
+    private static boolean isHandover(LocalTopic before, LocalTopic after) {
+        return (after.permits().contains(Permit.HANDOVER) && after.desiredIndex() != before.desiredIndex())
+                || (!before.sourceTopicId().equals(Uuid.ZERO_UUID)
+                        && !before.sourceTopicId().equals(after.sourceTopicId()));
     }
 
     private static int activePartitions(LocalTopic topic) {

@@ -23,6 +23,16 @@ public interface LocalPushes {
         public StageChange to(Push.Stage stage) {
             return new StageChange(topicId, push.index(), stage, push.paused(), false);
         }
+
+        /** Reopens the topic if a handover has closed it. */
+        public StageChange paused(boolean paused) {
+            return new StageChange(
+                    topicId,
+                    push.index(),
+                    push.stage().isReadOnly() ? Push.Stage.PREPARING : push.stage(),
+                    paused,
+                    false);
+        }
     }
 
     /**

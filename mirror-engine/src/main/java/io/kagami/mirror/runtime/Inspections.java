@@ -5,10 +5,14 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorLoop;
 import io.kagami.mirror.coordinator.StartPlan;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.client.ClusterClient;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
@@ -16,6 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The reads of a source that need no coordinator: plans of new mirrors, and the batches for a verification. Thread-safe. */
@@ -77,5 +82,15 @@ public final class Inspections {
     /** @throws Refused if there is no such mirror */
     public CompletionStage<Boolean> isCompacted(String mirror, String topic) {
         return mirrors.running(mirror).isCompacted(topic);
+    }
+
+    /** Compares the visible records of a pushed partition that this node leads. */
+    public CompletionStage<VerifyMirrorRecordsResponse> verifyPushed(VerifyMirrorRecordsRequest request, Uuid topicId) {
+        return mirrors.view(PushCalls.class, request.mirror())
+                .verify(
+                        new MirrorPartition(request.mirror(), request.topic(), topicId, request.partition()),
+                        request.fromOffset(),
+                        request.toOffset(),
+                        request.maxBytes());
     }
 }

@@ -11,9 +11,11 @@ import io.kagami.mirror.peer.CoordinatorLink;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.peer.MirrorPeers;
+import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.push.PushLeader;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
@@ -35,6 +37,7 @@ final class Mirror implements MirrorPeers {
     private final SourceCluster source;
     private final ConfigSync configs;
     private final MirrorLeader leader;
+    private final PushLeader pushes;
     private final SourceRefresh refresh;
     private final LoopCalls calls;
     private final Map<Class<?>, Object> views;
@@ -60,10 +63,13 @@ final class Mirror implements MirrorPeers {
         this.link = new CoordinatorLink(mirror, this);
         LeaderEvents events = new LeaderEvents(mirror, link, this::onMirroring);
         this.leader = new MirrorLeader(mirror, source, budget, new RetentionGuard(mirror, configs), events);
+        this.pushes = new PushLeader(mirror, source, budget, ranges);
         this.calls = new LoopCalls(mirror.executor());
         this.views = Map.of(
                 LeaderCalls.class,
                 calls.view(LeaderCalls.class, response -> leader),
+                PushCalls.class,
+                calls.view(PushCalls.class, response -> pushes),
                 CoordinatorCalls.class,
                 calls.view(CoordinatorCalls.class, this::coordinatorFor));
         this.refresh = new SourceRefresh(mirror, source, view(LeaderCalls.class)::sourceRefreshed);
@@ -75,7 +81,7 @@ final class Mirror implements MirrorPeers {
         return node == mirror.leadership().self() ? view(api) : others.on(node, api, name, timeoutMs);
     }
 
-    /** The {@link LeaderCalls} or {@link CoordinatorCalls} of this node. Thread-safe. */
+    /** The {@link LeaderCalls}, {@link PushCalls} or {@link CoordinatorCalls} of this node. Thread-safe. */
     <T> T view(Class<T> api) {
         return api.cast(views.get(api));
     }
@@ -131,6 +137,7 @@ final class Mirror implements MirrorPeers {
         started = true;
         followCoordinatorTerm();
         leader.begin();
+        pushes.reconcile();
         if (coordination != null) {
             coordination.begin();
         } else {
@@ -147,6 +154,10 @@ final class Mirror implements MirrorPeers {
             }
             refresh.enable(coordination == null);
             leader.reconcile();
+            pushes.reconcile();
+            if (isCoordinator()) {
+                coordination.coordinator().onMetadata();
+            }
         }
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.mirror.source;
 
+import io.kagami.log.AbortedTxn;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Texts;
@@ -15,6 +16,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
@@ -40,11 +42,18 @@ public final class RangeReader {
      *
      * @param startOffset the source's log start offset; it is exact only if it is above the requested offset
      * @param batches empty if the log starts above the requested offset, has no batch from there on, or a quota held them back
+     * @param aborted empty unless the read was {@code read_committed}
      */
-    public record Batches(long startOffset, long highWatermark, ByteBuffer batches, int throttleMs, Runnable release)
+    public record Batches(
+            long startOffset,
+            long highWatermark,
+            ByteBuffer batches,
+            int throttleMs,
+            List<AbortedTxn> aborted,
+            Runnable release)
             implements AutoCloseable {
         static Batches none(long startOffset, int throttleMs) {
-            return new Batches(startOffset, -1, ByteBuffer.allocate(0), throttleMs, () -> {});
+            return new Batches(startOffset, -1, ByteBuffer.allocate(0), throttleMs, List.of(), () -> {});
         }
 
         @Override
@@ -53,7 +62,7 @@ public final class RangeReader {
         }
     }
 
-    private record Read(SourceKey key, long offset, int bytes, CompletableFuture<Batches> result) {}
+    private record Read(SourceKey key, long offset, int bytes, boolean committed, CompletableFuture<Batches> result) {}
 
     public RangeReader(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
@@ -61,7 +70,16 @@ public final class RangeReader {
     }
 
     public void read(SourceKey key, long offset, int bytes, CompletableFuture<Batches> result) {
-        Read read = new Read(key, offset, bytes, result);
+        read(new Read(key, offset, bytes, false, result));
+    }
+
+    /** As a {@code read_committed} consumer. */
+    public void readCommitted(SourceKey key, long offset, int bytes, CompletableFuture<Batches> result) {
+        read(new Read(key, offset, bytes, true, result));
+    }
+
+    private void read(Read read) {
+        SourceKey key = read.key();
         int leader = source.leader(key.topic(), key.partition()).node();
         if (source.isWrongCluster()) {
             fail(read, source.wrongCluster().text());
@@ -87,7 +105,8 @@ public final class RangeReader {
         int waitMs = Math.min(WAIT_MS, mirror.config().fetchTimeoutMs() / 2);
         CompletableFuture<Reply> sent = connection.send(
                 FetchRequests.sessionless(
-                        key, read.offset(), source.fencingEpoch(topic, key.partition()), waitMs, read.bytes()),
+                                key, read.offset(), source.fencingEpoch(topic, key.partition()), waitMs, read.bytes())
+                        .setIsolationLevel((byte) (read.committed() ? 1 : 0)),
                 source.fetchVersionMax(key));
         mirror.onLoop(
                 sent,
@@ -111,7 +130,8 @@ public final class RangeReader {
                 Errors.forCode(data == null || response.errorCode() != 0 ? response.errorCode() : data.errorCode());
         if (error == Errors.NONE && data != null && RecordSlices.of(data).hasRemaining()) {
             if (!read.result()
-                    .complete(new Batches(-1, data.highWatermark(), RecordSlices.of(data), 0, reply::close))) {
+                    .complete(new Batches(
+                            -1, data.highWatermark(), RecordSlices.of(data), 0, aborted(data), reply::close))) {
                 reply.close();
             }
             return;
@@ -128,9 +148,18 @@ public final class RangeReader {
             fail(read, "the source named a preferred read replica");
         } else if (data.highWatermark() <= read.offset()) {
             fail(read, "the source's high watermark has fallen to " + data.highWatermark());
+        } else if (read.committed() && data.lastStableOffset() <= read.offset()) {
+            fail(read, "a transaction is open at offset " + data.lastStableOffset());
         } else {
             probe(read);
         }
+    }
+
+    private static List<AbortedTxn> aborted(PartitionData data) {
+        return Stream.ofNullable(data.abortedTransactions())
+                .flatMap(List::stream)
+                .map(each -> new AbortedTxn(each.producerId(), each.firstOffset(), Long.MAX_VALUE))
+                .toList();
     }
 
     /** An empty response below the high watermark is a hole at the end of a compacted log, or a failure of tiered storage. The probe tells them apart. */
@@ -149,11 +178,14 @@ public final class RangeReader {
                             ByteBuffer batches = RecordSlices.of(data);
                             if (data.errorCode() != 0) {
                                 findStart(read);
+                            } else if (read.committed() && batches.hasRemaining()) {
+                                fail(read, "it returned no batch below its last stable offset");
                             } else {
                                 ByteBuffer copy = ByteBuffer.allocate(batches.remaining())
                                         .put(batches.duplicate())
                                         .flip();
-                                read.result().complete(new Batches(-1, data.highWatermark(), copy, 0, () -> {}));
+                                read.result()
+                                        .complete(new Batches(-1, data.highWatermark(), copy, 0, List.of(), () -> {}));
                             }
                         },
                         reason -> fail(read, reason));

@@ -197,6 +197,11 @@ public final class SourceCluster {
                 .collect(Collectors.toSet());
     }
 
+    /** A change of the connection settings replaces it, so it must not be kept. */
+    public ClusterClient client() {
+        return client;
+    }
+
     public SourceFaults faults() {
         return faults;
     }

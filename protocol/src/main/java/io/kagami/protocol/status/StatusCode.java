@@ -375,10 +375,11 @@ public enum StatusCode {
     PUSH_ADVANCES(
             "{offsets} offsets below the log start are filled and deleted on the target, which costs it about {seconds} s of CPU time and {megabytes} MB; keep its consumers away until then"),
     PUSH_HOLES(
-            "about {offsets} offsets without a visible record, in {runs} runs, become transaction markers, which costs the target about {seconds} s of CPU time and {megabytes} MB, and two round trips per run"),
+            "about {offsets} offsets without a visible record, in {runs} runs, become transaction markers, which costs the target"
+                    + " about {seconds} s of CPU time and {megabytes} MB, and two round trips per run"),
     PUSH_CONFIGS("until the handover, the target's topic has {configs}"),
     PUSH_HISTORY_DELETED(
-            "the target has deleted older records that this cluster still has, in partition {partitions}; only --recreate copies them"),
+            "the target has deleted older records that this cluster still has, in partition {partitions}; they are not pushed"),
     PUSH_RECENT_WRITERS("the producer IDs {producers} have recently written to the target's topic"),
     ALREADY_PUSHED("the topic is already pushed"),
     PUSH_PENDING("the change is recorded, but the target's configs are not set yet: {reason}"),
@@ -387,12 +388,15 @@ public enum StatusCode {
     PUSH_OF_READ_ONLY("the topic is read-only on this cluster; drain it or fail it over first"),
     TOPIC_PUSHED("the topic is pushed by mirror {mirror}", Remedy.END_PUSH),
     NOT_PUSHED("the topic is not pushed by this mirror", Remedy.PUSH_FIRST),
+    PUSH_STARTING("operation {operation} is changing the topic's push; wait for it with kagami mirrors wait"),
     PUSH_UNSUPPORTED("a push needs Apache Kafka 2.8 or later, and message format 2: {reason}"),
     PUSH_DENIED("the target denies the mirror's principal {operations} on {resource}", Remedy.ALLOW_ON_TARGET),
     PUSH_ACTIVE_WRITERS(
             "producers are still writing to the target's partition {partitions}< (producer IDs {producers})>",
             Remedy.STOP_WRITERS),
-    PUSH_TAIL("the target has a tail that this cluster never had, in partition {partitions}", Remedy.RECREATE_TARGET),
+    PUSH_TAIL(
+            "the target has a tail that this cluster never had, in partition {partitions}< ({detail})>",
+            Remedy.RECREATE_TARGET),
     PUSH_TOMBSTONES_GONE(
             "compaction has removed tombstones that the target lacks, so deleted keys would return in partition {partitions}",
             Remedy.RECREATE_TARGET),
@@ -424,7 +428,7 @@ public enum StatusCode {
 
     // Handovers
     HANDED_OVER(
-            "the visible records are equal, and the offsets of {groups} groups are on the target; restart the topic's clients there"),
+            "the visible records are equal, and the group offsets are on the target< (groups: {groups})>; restart the topic's clients there"),
     HANDOVER_CONFIGS("the target's topic gets {configs}"),
     HANDOVER_LAG("{offsets} offsets are not pushed and compared yet< ({reason})>"),
     HANDOVER_ACTIVE_GROUPS("the groups {groups} still have members on this cluster", Remedy.STOP_CONSUMERS),
@@ -432,9 +436,13 @@ public enum StatusCode {
     HANDOVER_KEEPS_OFFSETS("the groups {groups} have stayed on the target, and keep their offsets there"),
     HANDOVER_SKIPS_GROUPS(
             "the offsets of the groups {groups} are not committed on the target, because the mirror's filters exclude them"),
+    HANDOVER_DELETES(
+            "the target's {configs} would delete records that this cluster keeps, on both clusters; remove that from topic.properties.exclude, or use --force"),
+    HANDOVER_CANCELLED("the topic was not handed over, and is writable on this cluster<: {reason}>"),
+    HANDOVER_OFFSETS_DIFFER("the groups {groups} have other offsets on the target than on this cluster"),
     HANDOVER_RUNNING("a handover of the topic is running; wait for it, or cancel it with kagami mirrors pause"),
     NOT_HANDED_OVER(
-            "the topic was not handed over within {seconds} s, and is writable on this cluster: {reason}",
+            "the topic was not handed over within {seconds} s, and is writable on this cluster",
             Remedy.HAND_OVER_AGAIN),
     HANDOVER_PENDING(
             "the handover has not finished, and the topic is read-only on this cluster: {reason}",

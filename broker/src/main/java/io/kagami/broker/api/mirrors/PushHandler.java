@@ -1,21 +1,28 @@
 package io.kagami.broker.api.mirrors;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.CurrentImage;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Access;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorOperation.Kind;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.acl.AclResource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
@@ -24,11 +31,11 @@ import org.apache.kafka.common.protocol.Errors;
 public final class PushHandler {
     private static final long HANDOVER_TIMEOUT_MS = 60_000;
 
-    private final Cluster cluster;
+    private final CurrentImage currentImage;
     private final Coordinators coordinators;
 
     public PushHandler(Cluster cluster, Coordinators coordinators) {
-        this.cluster = cluster;
+        this.currentImage = new CurrentImage(cluster);
         this.coordinators = coordinators;
     }
 
@@ -38,37 +45,94 @@ public final class PushHandler {
         MirrorHandler.require(
                 !permits.contains(permits.contains(Permit.OFF) ? Permit.RECREATE : Permit.FORCE),
                 "The option off excludes recreate, and the option force needs off.");
-        return run(Kind.PUSH, request, select(request, permits, access, AclOperation.READ), 0);
+        return run(Kind.PUSH, request, permits, access, 0);
     }
 
     CompletionStage<MirrorResponse> handOver(MirrorTopicsRequest request, Access access) {
         Set<Permit> permits =
                 MirrorHandler.validate(PrivateApi.HAND_OVER_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
         long timeoutMs = MirrorHandler.validTimeout(timeoutMs(request));
-        return run(Kind.HANDOVER, request, select(request, permits, access, AclOperation.ALTER), timeoutMs);
+        return run(Kind.HANDOVER, request, permits, access, timeoutMs);
     }
 
     static long timeoutMs(MirrorTopicsRequest handover) {
         return Objects.requireNonNullElse(handover.timeoutMs(), HANDOVER_TIMEOUT_MS);
     }
 
-    private TopicRequest select(MirrorTopicsRequest request, Set<Permit> permits, Access access, AclOperation needed) {
-        List<String> exclude = new ArrayList<>(request.exclude());
-        cluster.image().topics().keySet().stream()
-                .filter(topic -> !access.allows(needed, AclResource.TOPIC, topic))
-                .sorted()
-                .forEach(exclude::add);
-        return new TopicRequest(request.topics(), exclude, permits);
+    private CompletionStage<MirrorResponse> run(
+            Kind kind, MirrorTopicsRequest request, Set<Permit> permits, Access access, long timeoutMs) {
+        String id = MirrorHandler.operationId(request);
+        return currentImage.get().thenCompose(image -> {
+            if (!image.mirrors().containsKey(request.mirror())) {
+                throw MirrorHandler.unknown(request.mirror());
+            }
+            if (!image.brokers().tracksDamage()) {
+                throw new Refused(
+                        Errors.UNSUPPORTED_VERSION.code(),
+                        "A push needs the same release on every node. Finish the upgrade first.");
+            }
+            boolean repeated = image.operations().of(request.mirror()).stream()
+                    .anyMatch(stored -> stored.status().id().equals(id));
+            boolean starts = kind == Kind.PUSH && !permits.contains(Permit.OFF);
+            List<String> names =
+                    repeated ? List.of() : select(request, candidates(image, request.mirror(), starts, access), starts);
+            names.forEach(name -> authorize(name, access, kind == Kind.PUSH ? AclOperation.READ : AclOperation.ALTER));
+            return coordinators.run(
+                    request.mirror(),
+                    new OperationRequest(id, kind, new TopicRequest(names, List.of(), permits), timeoutMs));
+        });
     }
 
-    private CompletionStage<MirrorResponse> run(
-            Kind kind, MirrorTopicsRequest request, TopicRequest selection, long timeoutMs) {
-        if (!cluster.image().brokers().tracksDamage()) {
-            throw new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(),
-                    "A push needs the same release on every node. Finish the upgrade first.");
+    /** The topics that a pattern can select. */
+    private static List<String> candidates(ClusterImage image, String mirror, boolean starts, Access access) {
+        return image.topics().values().stream()
+                .filter(topic -> topic.pushedBy(mirror)
+                        || (starts
+                                && !topic.mirrored()
+                                && !topic.pushed()
+                                && !topic.name().startsWith("__")))
+                .map(TopicImage::name)
+                .filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
+                .toList();
+    }
+
+    private static List<String> select(MirrorTopicsRequest request, List<String> candidates, boolean starts) {
+        Set<String> names = new TreeSet<>();
+        try {
+            for (String word : request.topics()) {
+                List<String> matches = TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL)
+                        ? List.of(word)
+                        : candidates.stream()
+                                .filter(TopicSelector.of(List.of(word), List.of())::includes)
+                                .toList();
+                if (matches.isEmpty()) {
+                    throw new Refused(
+                            Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                            "No " + (starts ? "writable" : "pushed") + " topic matches " + Printable.of(word)
+                                    + ", so nothing was changed. See kagami mirrors describe.");
+                }
+                names.addAll(matches);
+            }
+            new StopRequest(request.topics(), request.exclude(), Set.of(), 0)
+                    .globError(names)
+                    .ifPresent(error -> MirrorHandler.require(false, error));
+            names.removeIf(TopicSelector.of(request.exclude(), List.of())::includes);
+        } catch (IllegalArgumentException e) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), e.getMessage());
         }
-        return coordinators.run(
-                request.mirror(), new OperationRequest(MirrorHandler.operationId(request), kind, selection, timeoutMs));
+        MirrorHandler.require(!names.isEmpty(), "All selected topics are excluded, so nothing was changed.");
+        return List.copyOf(names);
+    }
+
+    private static void authorize(String topic, Access access, AclOperation needed) {
+        if (!access.check(needed, AclResource.TOPIC, topic)) {
+            throw new Refused(
+                    Errors.TOPIC_AUTHORIZATION_FAILED.code(),
+                    "This command needs " + needed + " on topic " + topic
+                            + ", so nothing was changed. Add that ACL, or exclude the topic.");
+        }
+        MirrorHandler.require(
+                !OwnTopics.contains(topic),
+                "Topic '" + topic + "' is internal and cannot be pushed. A handover commits the group offsets.");
     }
 }

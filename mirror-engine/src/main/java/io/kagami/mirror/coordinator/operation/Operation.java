@@ -70,7 +70,11 @@ public final class Operation {
 
     /** Whether this operation or a later command has set the topic's desired state. */
     public boolean precedes(LocalTopic topic) {
-        return topic.desiredIndex() > index;
+        return precedes(topic.desiredIndex());
+    }
+
+    public boolean precedes(long metadataIndex) {
+        return metadataIndex > index;
     }
 
     public boolean isResumed() {
@@ -182,6 +186,6 @@ public final class Operation {
                 total,
                 idleMs(),
                 null,
-                isDraining() ? waitingFor.get() : null);
+                isDraining() || request.kind() == Kind.HANDOVER ? waitingFor.get() : null);
     }
 }

@@ -73,7 +73,7 @@ public final class Operations {
         Entry running = entries.get(request.id());
         if (running == null
                 ? known != null && known.kind() != request.kind()
-                : !running.operation().request().equals(request)) {
+                : !request.repeats(running.operation().request())) {
             throw new Refused(
                     Errors.INVALID_REQUEST.code(),
                     "The operation id " + request.id() + " belongs to another command. Use a new id.");

@@ -1,0 +1,230 @@
+package io.kagami.mirror.coordinator.push;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Flow;
+import io.kagami.mirror.Halt;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.TargetConfigs;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/** Runs one handover: checks its topics, lets {@link HandoverRun} decide for all of them together, and reports. Used on the mirror's loop only. */
+final class HandoverCommand implements Runnable {
+    private final PushPeers peers;
+    private final MirrorContext mirror;
+    private final PushStages stages;
+    private final Operation operation;
+    private final boolean force;
+
+    /** The topics that are not decided yet. */
+    private final List<PushedTopic> open = new ArrayList<>();
+
+    /** What there is to say of each topic that has no result yet. */
+    private final Map<String, List<Notice>> notices = new TreeMap<>();
+
+    private final List<TopicResult> refusals = new ArrayList<>();
+
+    HandoverCommand(PushPeers peers, PushStages stages, Operation operation) {
+        this.peers = peers;
+        this.mirror = peers.mirror();
+        this.stages = stages;
+        this.operation = operation;
+        this.force = operation.request().selection().permits().contains(Permit.FORCE);
+    }
+
+    @Override
+    public void run() {
+        operation.request().selection().topics().forEach(this::admit);
+        List<String> names = open.stream().map(PushedTopic::name).toList();
+        HandoverGroups groups = new HandoverGroups(peers, names);
+        Flow.attempt(() -> {
+                    Runnable release = stages.claim(names, operation);
+                    return check(groups)
+                            .thenCompose(checked -> operation.request().isDryRun()
+                                    ? preview(groups)
+                                    : decide(groups).thenCompose(decided -> awaitStandby()))
+                            .whenComplete((done, failure) -> release.run());
+                })
+                .whenComplete((done, failure) -> {
+                    notices.forEach((name, said) -> operation.add(
+                            failure == null ? PushResults.ok(name, said) : PushResults.failed(name, failure)));
+                    refusals.forEach(operation::add);
+                    operation.finish();
+                });
+    }
+
+    private void admit(String name) {
+        PushedTopic topic = mirror.pushed(name)
+                .filter(found -> found.push().stage() != Push.Stage.ENDING)
+                .orElse(null);
+        if (topic == null && !isStandby(name)) {
+            refusals.add(PushResults.refused(name, StatusCode.NOT_PUSHED.of()));
+            return;
+        }
+        notices.put(
+                name,
+                new ArrayList<>(operation.request().isDryRun() ? List.of() : List.of(StatusCode.HANDED_OVER.of())));
+        if (topic != null && topic.push().stage() != Push.Stage.HANDED_OVER) {
+            open.add(topic);
+            operation
+                    .expiry(name)
+                    .or(() -> obstacle(topic).map(cause -> PushResults.refused(name, cause)))
+                    .ifPresent(refusals::add);
+        }
+    }
+
+    private Optional<Notice> obstacle(PushedTopic topic) {
+        return topic.push()
+                .failure()
+                .or(() -> Optional.of(StatusCode.TOPIC_PAUSED.of())
+                        .filter(notice -> topic.push().paused()))
+                .or(() -> Optional.ofNullable(mirror.config().exclude().excludedBy(topic.name()))
+                        .map(StatusCode.EXCLUDED_BY_RULE::of))
+                .or(() -> PushResults.naming(
+                                StatusCode.HANDOVER_DELETES,
+                                force
+                                        ? List.of()
+                                        : topic.push()
+                                                .target()
+                                                .configs()
+                                                .shorterRetention(peers.localConfigs(topic.name())))
+                        .findAny());
+    }
+
+    private boolean isStandby(String name) {
+        return mirror.cluster()
+                .topic(name)
+                .filter(topic ->
+                        mirror.covers(name) && (topic.permits().contains(Permit.HANDOVER) || operation.precedes(topic)))
+                .isPresent();
+    }
+
+    /** Finds what would fail later, while the topics are still writable. */
+    private CompletableFuture<Void> check(HandoverGroups groups) {
+        if (open.isEmpty() || !refusals.isEmpty() || operation.isResumed()) {
+            return completedFuture(null);
+        }
+        return peers.flow()
+                .each(open, PushPeers.TOPICS_AT_ONCE, topic -> peers.flow()
+                        .retry(Math.min(PushPeers.RETRY_MS, operation.request().timeoutMs()), () -> checkConfigs(topic))
+                        .exceptionally(failure -> {
+                            refusals.add(PushResults.refused(
+                                    topic.name(),
+                                    Causes.of(failure) instanceof Halt halt
+                                            ? halt.notice()
+                                            : StatusCode.HANDOVER_CANCELLED
+                                                    .of()
+                                                    .with("reason", PushPeers.reason(failure))));
+                            return null;
+                        }))
+                .thenCompose(checked -> refusals.isEmpty() ? groups.missingAcls() : completedFuture(Optional.empty()))
+                .thenAccept(denied -> {
+                    if (denied.isPresent() && !force) {
+                        throw new Halt(denied.get());
+                    }
+                    denied.ifPresent(operation::warn);
+                });
+    }
+
+    private CompletableFuture<Void> checkConfigs(PushedTopic topic) {
+        return peers.targetOf(topic)
+                .thenCompose(target -> peers.topics().configs(topic.name(), target.controller()))
+                .thenCompose(configs -> {
+                    Map<String, String> changes =
+                            configs.afterPush(topic.push().target().configs(), peers.localConfigs(topic.name()));
+                    return peers.topics().alter(topic.name(), changes, true).thenRun(() -> {
+                        operation.advance(State.CHECKING, 0, notices.size());
+                        if (!changes.isEmpty()) {
+                            notices.get(topic.name())
+                                    .add(StatusCode.HANDOVER_CONFIGS.of(TargetConfigs.describe(changes)));
+                        }
+                    });
+                });
+    }
+
+    /** An application's topics must not end up on different clusters, so one refusal applies to all. */
+    private Optional<Notice> cancellation() {
+        return refusals.stream().findFirst().map(first -> StatusCode.HANDOVER_CANCELLED
+                .of()
+                .with("reason", "the topics move together, and " + first.topic() + " is refused"));
+    }
+
+    private void refuseOpen(List<Notice> causes) {
+        for (PushedTopic topic : open) {
+            notices.remove(topic.name());
+            operation.add(PushResults.refused(topic.name(), causes));
+        }
+    }
+
+    private CompletableFuture<Void> preview(HandoverGroups groups) {
+        if (cancellation().isPresent()) {
+            refuseOpen(List.of(cancellation().get()));
+            return completedFuture(null);
+        }
+        return peers.statuses(open, false).thenAccept(all -> all.stream()
+                .collect(Collectors.groupingBy(status -> status.id().topic()))
+                .forEach((name, statuses) -> {
+                    notices.get(name).add(0, HandoverRun.lag(statuses));
+                    notices.get(name).addAll(groups.notices(name));
+                }));
+    }
+
+    private CompletableFuture<Void> decide(HandoverGroups groups) {
+        return new HandoverRun(peers, stages, operation, open, groups)
+                .run(cancellation())
+                .thenAccept(causes -> {
+                    if (!causes.isEmpty()) {
+                        refuseOpen(causes);
+                        return;
+                    }
+                    for (PushedTopic topic : open) {
+                        notices.get(topic.name())
+                                .set(0, StatusCode.HANDED_OVER.of().with("groups", groups.moved(topic.name())));
+                        notices.get(topic.name()).addAll(groups.notices(topic.name()));
+                    }
+                });
+    }
+
+    /** Waits for as long as topics keep finishing. */
+    private CompletableFuture<Void> awaitStandby() {
+        long finished = standbys();
+        if (finished == notices.size()) {
+            return completedFuture(null);
+        }
+        operation.advance(State.HANDING_OVER, (int) finished, notices.size());
+        return peers.await(MirrorOperation.IDLE_MS_MAX / 2, () -> standbys() > finished)
+                .thenCompose(more -> {
+                    if (more) {
+                        return awaitStandby();
+                    }
+                    notices.keySet().stream()
+                            .filter(name -> !isStandby(name))
+                            .forEach(name -> refusals.add(PushResults.refused(
+                                    name,
+                                    mirror.pushed(name).isPresent()
+                                            ? stages.pending(name, Push.Stage.HANDED_OVER)
+                                            : StatusCode.SUPERSEDED.of())));
+                    return completedFuture(null);
+                });
+    }
+
+    private long standbys() {
+        return notices.keySet().stream().filter(this::isStandby).count();
+    }
+}

@@ -1,0 +1,107 @@
+package io.kagami.mirror.coordinator.push;
+
+import io.kagami.mirror.Flow;
+import io.kagami.mirror.Halt;
+import io.kagami.mirror.core.LeftOut;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.ReceiptGroups;
+import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+
+/** Writes the receipt of a decided handover, and makes the topic a mirror topic again. It can be repeated. Used on the mirror's loop only. */
+record HandoverEnd(PushPeers peers, PushedTopic topic) {
+    CompletableFuture<Void> run() {
+        Flow flow = peers.flow();
+        HandoverGroups groups = new HandoverGroups(peers, List.of(topic.name()));
+        Set<String> different = new TreeSet<>();
+        return groups.onTarget(different)
+                .thenCompose(rows -> flow.on(peers.mirror()
+                        .ledger()
+                        .add(receipt(ReceiptGroups.of(rows), different, groups.notices(topic.name())))))
+                .thenCompose(written -> flow.each(
+                        topic.partitions(),
+                        PushPeers.TOPICS_AT_ONCE,
+                        id -> peers.atLeader(id, leader -> leader.prepareStandby(id))))
+                // This cluster gives up its copy next, perhaps long after the decision.
+                .thenCompose(prefixes -> checkEnds(true)
+                        .thenCompose(intact -> flow.on(peers.mirror().pushes().finish(topic, prefixes))))
+                .thenApply(finished -> null);
+    }
+
+    /** Fails unless the target's logs end where they were compared. */
+    CompletableFuture<Void> checkEnds(boolean mayHaveGrown) {
+        return peers.targetOf(topic).thenCompose(peers::logsOf).thenAccept(logs -> {
+            if (logs.size() > topic.partitions().size() && !mayHaveGrown) {
+                throw new Halt(StatusCode.PUSH_MORE_PARTITIONS.of(
+                        logs.size(), topic.partitions().size()));
+            }
+            for (MirrorPartition id : topic.partitions()) {
+                long end = logs.get(id.partition()).endOffset();
+                if (end < endOffset(id) || (end > endOffset(id) && !mayHaveGrown)) {
+                    throw new Halt(StatusCode.PUSH_DIFFERS
+                            .of(Math.min(end, endOffset(id)), "its log now ends at offset " + end)
+                            .with(Notice.SUBJECTS, id));
+                }
+            }
+        });
+    }
+
+    private long endOffset(MirrorPartition id) {
+        return topic.push().partitions().get(id.partition()).verifiedOffset();
+    }
+
+    private Receipt receipt(ReceiptGroups groups, Set<String> different, List<Notice> notices) {
+        List<Receipt.PartitionReceipt> partitions = topic.partitions().stream()
+                .map(id -> new Receipt.PartitionReceipt(
+                        id.partition(),
+                        -1,
+                        endOffset(id),
+                        -1,
+                        endOffset(id),
+                        endOffset(id),
+                        0,
+                        0,
+                        0,
+                        0,
+                        false,
+                        List.of(),
+                        null,
+                        LeftOut.NONE))
+                .toList();
+        List<String> differences = Stream.concat(
+                        PushResults.naming(StatusCode.HANDOVER_OFFSETS_DIFFER, different), notices.stream())
+                .map(Notice::cause)
+                .toList();
+        boolean forced = peers.mirror().cluster().operations(peers.mirror().name()).stream()
+                .map(StoredOperation::request)
+                .anyMatch(request -> request != null
+                        && request.kind() == MirrorOperation.Kind.HANDOVER
+                        && request.selection().permits().contains(Permit.FORCE)
+                        && request.selection().topics().contains(topic.name()));
+        return new Receipt(
+                peers.mirror().name(),
+                topic.name(),
+                topic.topicId(),
+                topic.push().index(),
+                peers.client().cluster().pinned(),
+                peers.flow().loop().nowMs(),
+                true,
+                forced,
+                partitions,
+                groups.rows(),
+                differences,
+                groups.omitted(),
+                null,
+                true);
+    }
+}

@@ -1,0 +1,203 @@
+package io.kagami.mirror.coordinator.push;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Halt;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.SyncedOffset;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.source.TargetGroups;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Moves the groups' offsets for some pushed topics to the target. Used on the mirror's loop only. */
+final class HandoverGroups {
+    private static final int GROUPS_AT_ONCE = 64;
+
+    /** What has become of the groups of one topic. */
+    private record Outcome(Set<String> moved, Set<String> stayed, Set<String> excluded, Set<String> active) {}
+
+    private final PushPeers peers;
+    private final MirrorContext mirror;
+    private final TargetGroups target;
+    private final Set<String> topics;
+    private final Map<String, Outcome> outcomes = new HashMap<>();
+
+    HandoverGroups(PushPeers peers, Collection<String> topics) {
+        this.peers = peers;
+        this.mirror = peers.mirror();
+        this.target = new TargetGroups(peers.client());
+        this.topics = Set.copyOf(topics);
+    }
+
+    private Outcome outcome(String topic) {
+        return outcomes.computeIfAbsent(
+                topic, name -> new Outcome(new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>()));
+    }
+
+    /** The groups within the mirror's filters. */
+    private CompletableFuture<Map<String, Standing>> read() {
+        return peers.flow().on(mirror.groups().standings(topics)).thenApply(all -> {
+            Map<String, Standing> selected = new TreeMap<>();
+            all.forEach((group, standing) -> {
+                if (mirror.config().syncs().groups().matches(group)) {
+                    selected.put(group, standing);
+                    standing.subscribed()
+                            .forEach(topic -> outcome(topic).active().add(group));
+                } else {
+                    standing.offsets()
+                            .keySet()
+                            .forEach(at -> outcome(at.topic()).excluded().add(group));
+                }
+            });
+            return selected;
+        });
+    }
+
+    CompletableFuture<Optional<Notice>> missingAcls() {
+        return peers.flow()
+                .retry(PushPeers.RETRY_MS, () -> read().thenCompose(groups -> peers.flow()
+                        .each(groups.keySet(), GROUPS_AT_ONCE, group -> target.mayCommit(group)
+                                .thenApply(may -> may ? null : group))))
+                .thenApply(names -> Optional.of(
+                                names.stream().filter(Objects::nonNull).toList())
+                        .filter(denied -> !denied.isEmpty())
+                        .map(denied -> StatusCode.PUSH_DENIED.of(
+                                AclOperation.READ, "the groups " + Texts.named(denied, Printable::of))));
+    }
+
+    /**
+     * Completes with what keeps the groups from moving. Unless it is forced, nothing is committed while a group has members here, and it fails if
+     * an offset changes meanwhile.
+     */
+    CompletableFuture<List<Notice>> commit(boolean force, BooleanSupplier current) {
+        outcomes.clear();
+        return read().thenCompose(groups -> {
+            List<String> active = groups.keySet().stream()
+                    .filter(group -> !groups.get(group).subscribed().isEmpty())
+                    .toList();
+            if (!active.isEmpty() && !force) {
+                return completedFuture(PushResults.naming(StatusCode.HANDOVER_ACTIVE_GROUPS, active)
+                        .toList());
+            }
+            List<Notice> failures = new ArrayList<>();
+            return peers.flow()
+                    .each(groups.keySet(), GROUPS_AT_ONCE, group -> commit(
+                                    group, groups.get(group).offsets(), current)
+                            .exceptionally(failure -> {
+                                // Only a refusal may be skipped; anything else is retried.
+                                if (force && !TargetGroups.isRefusal(Causes.of(failure))) {
+                                    throw new CompletionException(Causes.of(failure));
+                                }
+                                failures.add(StatusCode.HANDOVER_COMMIT_FAILED.of(
+                                        Printable.of(group), PushPeers.reason(failure)));
+                                return null;
+                            }))
+                    .thenCompose(committed -> read())
+                    .thenApply(again -> {
+                        if (!again.equals(groups) && !force) {
+                            throw new Refused(
+                                    Errors.UNSTABLE_OFFSET_COMMIT.code(),
+                                    "a group is still committing offsets on this cluster; stop its consumers");
+                        }
+                        return failures;
+                    });
+        });
+    }
+
+    private CompletableFuture<Void> commit(String group, Map<At, Committed> offsets, BooleanSupplier current) {
+        if (offsets.isEmpty() || !current.getAsBoolean()) {
+            return completedFuture(null);
+        }
+        return target.offsets(group, offsets.keySet())
+                .thenCompose(onTarget -> {
+                    Map<At, Committed> changes = new HashMap<>();
+                    offsets.forEach((at, own) -> {
+                        PushedTopic topic =
+                                mirror.pushed(at.topic()).orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of()));
+                        long there = onTarget.getOrDefault(at, -1L);
+                        if (there > own.offset() && isAsSynced(group, topic, at.partition(), own.offset())) {
+                            outcome(at.topic()).stayed().add(group);
+                        } else if (there != own.offset()) {
+                            changes.put(at, own);
+                        }
+                    });
+                    return changes.isEmpty() || !current.getAsBoolean()
+                            ? completedFuture(null)
+                            : target.commit(group, changes);
+                })
+                .thenRun(() -> offsets.keySet()
+                        .forEach(at -> outcome(at.topic()).moved().add(group)));
+    }
+
+    /** Whether the offset is still the one that the mirror has synced, so that the group has never consumed here. */
+    private boolean isAsSynced(String group, PushedTopic topic, int partition, long offset) {
+        long common = topic.push().partitions().get(partition).origin().commonOffset();
+        return mirror.synced().last(mirror.name(), new SyncedOffsets.Key(group, topic.topicId(), partition)).stream()
+                .anyMatch(synced -> Math.min(SyncedOffset.decode(synced).sourceOffset(), common) == offset);
+    }
+
+    int moved(String topic) {
+        return outcome(topic).moved().size();
+    }
+
+    /** About the groups that do not simply move. */
+    List<Notice> notices(String topic) {
+        return Stream.of(
+                        PushResults.naming(
+                                StatusCode.HANDOVER_ACTIVE_GROUPS,
+                                outcome(topic).active()),
+                        PushResults.naming(
+                                StatusCode.HANDOVER_KEEPS_OFFSETS,
+                                outcome(topic).stayed()),
+                        PushResults.naming(
+                                StatusCode.HANDOVER_SKIPS_GROUPS, outcome(topic).excluded()))
+                .flatMap(Function.identity())
+                .toList();
+    }
+
+    /** The offsets that the target has now. The groups whose offsets differ from this cluster's are added to {@code different}. */
+    CompletableFuture<List<Receipt.GroupReceipt>> onTarget(Set<String> different) {
+        List<Receipt.GroupReceipt> rows = new ArrayList<>();
+        return read().thenCompose(groups -> peers.flow().each(groups.keySet(), GROUPS_AT_ONCE, group -> target.offsets(
+                                group, groups.get(group).offsets().keySet())
+                        .exceptionallyCompose(failure -> TargetGroups.isRefusal(Causes.of(failure))
+                                ? completedFuture(Map.of())
+                                : CompletableFuture.failedFuture(failure))
+                        .thenAccept(found -> groups.get(group).offsets().forEach((at, own) -> {
+                            if (found.containsKey(at)) {
+                                rows.add(new Receipt.GroupReceipt(group, at.partition(), found.get(at), 0, null));
+                            }
+                            if (found.getOrDefault(at, -1L) != own.offset()) {
+                                different.add(group);
+                            }
+                        }))))
+                .thenApply(all -> rows);
+    }
+}

@@ -1,0 +1,150 @@
+package io.kagami.mirror.coordinator.push;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Flow;
+import io.kagami.mirror.Halt;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation.State;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Runs one operation that starts or ends pushes. Its topics are names, which the receiving broker has authorized. Used on the mirror's loop only. */
+final class PushCommand implements Runnable {
+    private static final long HEARTBEAT_MS = 5_000;
+
+    private final PushPeers peers;
+    private final MirrorContext mirror;
+    private final PushStages stages;
+    private final Operation operation;
+    private final TopicRequest request;
+    private int done;
+
+    PushCommand(PushPeers peers, PushStages stages, Operation operation) {
+        this.peers = peers;
+        this.mirror = peers.mirror();
+        this.stages = stages;
+        this.operation = operation;
+        this.request = operation.request().selection();
+    }
+
+    @Override
+    public void run() {
+        heartbeat();
+        peers.flow()
+                .each(request.topics(), PushPeers.TOPICS_AT_ONCE, name -> Flow.attempt(() -> runTopic(name))
+                        .exceptionally(failure -> PushResults.failed(name, failure))
+                        .thenAccept(result -> {
+                            operation.add(result);
+                            done++;
+                        }))
+                .thenCompose(all -> ends() || !peers.client().cluster().isReachable()
+                        ? completedFuture(Optional.<Notice>empty())
+                        : new HandoverGroups(peers, request.topics()).missingAcls())
+                .whenComplete((denied, failure) -> {
+                    if (failure == null) {
+                        denied.ifPresent(operation::warn);
+                    } else {
+                        operation.warn(
+                                "the target's ACLs for the groups were not checked: " + PushPeers.reason(failure));
+                    }
+                    operation.finish();
+                });
+    }
+
+    private boolean ends() {
+        return request.permits().contains(Permit.OFF);
+    }
+
+    /** A salvage reads whole logs. Each of its steps has a timeout of its own. */
+    private void heartbeat() {
+        if (!operation.hasEnded()) {
+            operation.advance(
+                    operation.request().isDryRun() ? State.CHECKING : State.PREPARING,
+                    done,
+                    request.topics().size());
+            mirror.executor().after(HEARTBEAT_MS, this::heartbeat);
+        }
+    }
+
+    private CompletableFuture<TopicResult> runTopic(String name) {
+        LocalTopic local = mirror.cluster()
+                .topic(name)
+                .orElseThrow(() -> new Refused(
+                        Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "the topic does not exist on this cluster"));
+        Optional<Push> push = mirror.pushes().find(name).map(PushedTopic::push);
+        boolean running = push.filter(found -> found.isActive() && found.stage() != Push.Stage.ENDING)
+                .isPresent();
+        if (running == ends() || push.flatMap(Push::failure).isPresent()) {
+            if (operation.expiry(name).isPresent()) {
+                return completedFuture(operation.expiry(name).get());
+            } else if (operation.isResumed()
+                    && running == ends()
+                    && push.filter(found -> operation.precedes(ends() ? found.id() : found.index()))
+                            .isPresent()) {
+                throw new Halt(StatusCode.SUPERSEDED.of());
+            }
+        }
+        Runnable release = stages.claim(List.of(name), operation);
+        return Flow.attempt(() -> ends() ? end(name) : start(local, push))
+                .whenComplete((result, failure) -> release.run())
+                .thenCompose(
+                        result -> result.errorCode() != 0 || operation.request().isDryRun()
+                                ? completedFuture(result)
+                                : awaitConfigs(result));
+    }
+
+    private CompletableFuture<TopicResult> start(LocalTopic local, Optional<Push> push) {
+        String rule = mirror.config().exclude().excludedBy(local.name());
+        Push active = push.filter(Push::isActive).orElse(null);
+        if (active != null && !active.mirror().equals(mirror.name())) {
+            throw new Halt(StatusCode.TOPIC_PUSHED.of(active.mirror()));
+        } else if (active != null && (active.stage().isReadOnly() || active.stage() == Push.Stage.ENDING)) {
+            throw new Halt(stages.pending(local.name(), active.stage()));
+        } else if (!mirror.partitionsOf(local).stream().allMatch(mirror.leadership()::released)) {
+            throw new Halt(StatusCode.PUSH_OF_READ_ONLY.of());
+        } else if (rule != null) {
+            // The mirror would not copy it back after the handover.
+            throw new Halt(StatusCode.EXCLUDED_BY_RULE.of(rule));
+        }
+        return new PushStart(peers, operation, local).run();
+    }
+
+    private CompletableFuture<TopicResult> end(String name) {
+        boolean force = request.permits().contains(Permit.FORCE);
+        return peers.flow().retry(PushPeers.RETRY_MS, () -> {
+            PushedTopic topic = mirror.pushes()
+                    .find(name)
+                    .filter(found -> found.push().mirror().equals(mirror.name()))
+                    .orElseThrow(() -> new Halt(StatusCode.NOT_PUSHED.of()));
+            if (topic.push().stage().isReadOnly() && !force) {
+                throw new Halt(stages.pending(name, topic.push().stage()));
+            }
+            boolean unchanged = operation.request().isDryRun() || !topic.push().isActive();
+            return peers.change(unchanged ? List.of() : List.of(topic.to(force ? Push.Stage.OFF : Push.Stage.ENDING)))
+                    .thenApply(stored -> PushResults.ok(name, List.of()));
+        });
+    }
+
+    private CompletableFuture<TopicResult> awaitConfigs(TopicResult result) {
+        Push.Stage stage = ends() ? Push.Stage.ENDING : Push.Stage.PREPARING;
+        return peers.await(PushProgress.FENCE_MS + PushPeers.RETRY_MS, () -> mirror.pushed(result.topic())
+                        .filter(topic -> topic.push().stage() == stage)
+                        .isEmpty())
+                .thenApply(set ->
+                        set ? result : PushResults.refused(result.topic(), stages.pending(result.topic(), stage)));
+    }
+}

@@ -1,0 +1,346 @@
+package io.kagami.mirror.coordinator.push;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Halt;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.PushCost;
+import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.TargetConfigs;
+import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.peer.PushCalls.Survey;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes;
+import io.kagami.mirror.source.TargetClient;
+import io.kagami.mirror.source.TargetTopics.Template;
+import io.kagami.mirror.source.TargetTopics.Topic;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** What the push of one topic would do, and why it cannot. Making it changes nothing. Used on the mirror's loop only. */
+final class PushPlan {
+    /** How long the target's end offsets must stand still. */
+    private static final long QUIET_MS = 2_000;
+
+    private static final long RECENT_MS = 300_000;
+    private static final List<AclOperation> ALWAYS_NEEDED =
+            List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS);
+
+    private final PushPeers peers;
+    private final LocalTopic local;
+    private final Topic target;
+    private final boolean mayRecreate;
+
+    /** The topic's last push, if it had this target topic. */
+    private final Optional<Push> earlier;
+
+    private final Set<AclOperation> needed = EnumSet.copyOf(ALWAYS_NEEDED);
+    private final List<Notice> refusals = new ArrayList<>();
+    private final List<Notice> notices = new ArrayList<>();
+    private Template template;
+    private List<TargetLog> logs = List.of();
+    private List<Survey> surveys;
+    private boolean recreates;
+
+    private PushPlan(PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate) {
+        this.peers = peers;
+        this.local = local;
+        this.target = target;
+        this.mayRecreate = mayRecreate;
+        this.earlier = peers.mirror()
+                .pushes()
+                .find(local.name())
+                .map(LocalPushes.PushedTopic::push)
+                .filter(push -> push.target().topicId().equals(target.id()));
+    }
+
+    static CompletableFuture<PushPlan> of(PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate) {
+        PushPlan plan = new PushPlan(peers, local, target, mayRecreate);
+        return plan.inspect()
+                .thenCompose(inspected -> peers.topics().mayWriteMarkers(local.name()))
+                .thenApply(markers -> {
+                    List<AclOperation> missing = plan.needed.stream()
+                            .filter(operation -> !target.allows(operation))
+                            .toList();
+                    if (!missing.isEmpty()) {
+                        plan.refusals.add(TargetClient.denied(missing, local.name()));
+                    }
+                    if (!markers) {
+                        plan.refusals.add(TargetClient.markersDenied());
+                    }
+                    return plan;
+                });
+    }
+
+    private CompletableFuture<Void> inspect() {
+        if (target.exists() && target.id().equals(Uuid.ZERO_UUID)) {
+            refusals.add(StatusCode.PUSH_UNSUPPORTED.of("the topic has no ID; raise inter.broker.protocol.version"));
+        } else if (target.partitions() > local.partitions()) {
+            refusals.add(StatusCode.PUSH_MORE_PARTITIONS.of(target.partitions(), local.partitions()));
+        } else if (target.allows(AclOperation.READ) && target.allows(AclOperation.DESCRIBE_CONFIGS)) {
+            return (target.exists() ? inspectExisting() : inspectNew())
+                    .thenRun(this::addCosts)
+                    .exceptionally(failure -> {
+                        if (!(Causes.of(failure) instanceof Halt halt)) {
+                            throw new CompletionException(Causes.of(failure));
+                        }
+                        refusals.add(halt.notice());
+                        return null;
+                    });
+        }
+        return completedFuture(null);
+    }
+
+    private CompletableFuture<Void> inspectNew() {
+        return peers.topics().template(target, local.partitions()).thenCompose(found -> {
+            Template defaults = found.orElseThrow(() -> new Refused(
+                    Errors.TOPIC_ALREADY_EXISTS.code(), "the topic is being created or deleted on the target"));
+            // Kafka's own default is one replica.
+            int replicas = Math.max(
+                    defaults.replicas(),
+                    Math.min(
+                            peers.mirror().cluster().replicationFactor(),
+                            target.brokers().size()));
+            template = new Template(replicas, defaults.configs());
+            notices.add(StatusCode.PUSH_CREATES.of(local.partitions(), replicas));
+            return survey();
+        });
+    }
+
+    private CompletableFuture<Void> inspectExisting() {
+        return peers.topics()
+                .configs(local.name(), target.controller())
+                .thenCompose(configs -> {
+                    // A push that has not restored the configs still knows the real ones.
+                    boolean changed = configs.forPush(peers.localConfigs(local.name()), false)
+                            .isEmpty();
+                    template = new Template(
+                            target.replicas(),
+                            earlier.filter(push -> push.isActive() || changed)
+                                    .map(push -> push.target().configs())
+                                    .orElse(configs));
+                    return peers.logsOf(target);
+                })
+                .thenCompose(first -> {
+                    logs = first;
+                    return peers.flow().delay(QUIET_MS);
+                })
+                .thenCompose(later -> requireQuiet())
+                .thenCompose(quiet -> {
+                    List<Notice> failures = earlier.filter(Push::isActive).flatMap(Push::failure).stream()
+                            .toList();
+                    return failures.isEmpty()
+                            ? survey().thenCompose(surveyed -> decide(obstacles()))
+                            : decide(failures);
+                });
+    }
+
+    /** Fails if a transaction is open, or another producer has written since the logs were read. */
+    CompletableFuture<Void> requireQuiet() {
+        boolean pushing = peers.mirror()
+                .pushed(local.name())
+                .filter(topic -> topic.push().writes())
+                .isPresent();
+        return peers.logsOf(target).thenAccept(now -> {
+            Set<Integer> partitions = new TreeSet<>();
+            Set<Long> writers = new TreeSet<>();
+            for (int number = 0; number < now.size(); number++) {
+                TargetLog before = logs.get(number);
+                List<Long> active = foreign(now.get(number))
+                        .filter(producer ->
+                                producer.inTransaction() || !before.producers().contains(producer))
+                        .map(TargetLog.Producer::id)
+                        .toList();
+                if (!active.isEmpty() || (!pushing && now.get(number).endOffset() != before.endOffset())) {
+                    partitions.add(number);
+                    writers.addAll(active);
+                }
+            }
+            if (!partitions.isEmpty()) {
+                throw new Halt(StatusCode.PUSH_ACTIVE_WRITERS
+                        .of(Texts.named(partitions, String::valueOf))
+                        .with("producers", writers.isEmpty() ? null : Texts.named(writers, String::valueOf)));
+            }
+        });
+    }
+
+    private Stream<TargetLog.Producer> foreign(TargetLog log) {
+        return log.producers().stream()
+                .filter(producer -> earlier.filter(push -> push.target().producerId() == producer.id())
+                        .isEmpty());
+    }
+
+    PushCalls.Target partition(TargetLog log) {
+        return new PushCalls.Target(
+                target.id(), log, template.configs().isCompacted(), target.allows(AclOperation.DELETE));
+    }
+
+    private CompletableFuture<Void> survey() {
+        return peers.flow()
+                .each(peers.mirror().partitionsOf(local), PushPeers.PARTITIONS_AT_ONCE, id -> {
+                    TargetLog log =
+                            recreates || id.partition() >= logs.size() ? TargetLog.NEW : logs.get(id.partition());
+                    return peers.atLeader(id, leader -> leader.survey(id, partition(log)));
+                })
+                .thenAccept(found -> surveys = found);
+    }
+
+    private List<Integer> partitionsWhere(Predicate<Survey> test) {
+        return IntStream.range(0, surveys.size())
+                .filter(number -> test.test(surveys.get(number)))
+                .boxed()
+                .toList();
+    }
+
+    /** The first of each kind, for all its partitions. */
+    private List<Notice> obstacles() {
+        Map<String, Notice> first = new TreeMap<>();
+        surveys.stream()
+                .map(Survey::obstacle)
+                .filter(Objects::nonNull)
+                .forEach(obstacle -> first.putIfAbsent(obstacle.code(), obstacle));
+        return first.values().stream()
+                .map(obstacle -> {
+                    List<Integer> numbers = partitionsWhere(survey -> survey.obstacle() != null
+                            && survey.obstacle().code().equals(obstacle.code()));
+                    return obstacle.values().containsKey("partitions")
+                            ? obstacle.with("partitions", Texts.named(numbers, String::valueOf))
+                            : obstacle.with(Notice.SUBJECTS, "partition " + numbers.get(0));
+                })
+                .toList();
+    }
+
+    private CompletableFuture<Void> decide(List<Notice> obstacles) {
+        if (obstacles.isEmpty()) {
+            return keep();
+        }
+        long recentMs = peers.flow().loop().nowMs() - RECENT_MS;
+        PushResults.naming(
+                        StatusCode.PUSH_RECENT_WRITERS,
+                        logs.stream()
+                                .flatMap(this::foreign)
+                                .filter(producer -> producer.lastTimestampMs() > recentMs)
+                                .map(TargetLog.Producer::id)
+                                .distinct()
+                                .toList())
+                .forEach(notices::add);
+        if (mayRecreate) {
+            return recreate(obstacles.get(0));
+        }
+        refusals.addAll(obstacles);
+        return completedFuture(null);
+    }
+
+    private CompletableFuture<Void> keep() {
+        PushResults.naming(StatusCode.PUSH_HISTORY_DELETED, partitionsWhere(Survey::lacksHistory))
+                .forEach(notices::add);
+        if (target.partitions() < local.partitions()) {
+            needed.add(AclOperation.ALTER);
+            notices.add(StatusCode.PUSH_ADDS_PARTITIONS.of(target.partitions(), local.partitions()));
+        }
+        return completedFuture(null);
+    }
+
+    private CompletableFuture<Void> recreate(Notice reason) {
+        recreates = true;
+        needed.add(AclOperation.DELETE);
+        notices.add(StatusCode.PUSH_RECREATES.of(reason.cause()));
+        if (target.replicas() > target.brokers().size()) {
+            throw new Refused(
+                    Errors.INVALID_REPLICATION_FACTOR.code(),
+                    "the topic cannot be recreated with " + target.replicas()
+                            + " replicas; start the target's missing brokers");
+        }
+        return peers.topics().template(target, local.partitions()).thenCompose(mayCreate -> survey());
+    }
+
+    private void addCosts() {
+        if (template.configs().hasOldFormat()) {
+            refusals.add(StatusCode.PUSH_UNSUPPORTED.of("raise the topic's message.format.version"));
+        }
+        if (!refusals.isEmpty()) {
+            return;
+        }
+        IntStream.range(0, surveys.size())
+                .mapToObj(number -> surveys.get(number).cost().refusal(number))
+                .flatMap(Optional::stream)
+                .findFirst()
+                .ifPresent(refusals::add);
+        PushCost cost = surveys.stream().map(Survey::cost).reduce(PushCost.NONE, PushCost::plus);
+        notices.addAll(cost.notices());
+        if (cost.leading() > 0) {
+            needed.add(AclOperation.DELETE);
+        }
+        Map<String, String> changes = template.configs().forPush(peers.localConfigs(local.name()), cost.leading() > 0);
+        if (!changes.isEmpty()) {
+            notices.add(StatusCode.PUSH_CONFIGS.of(TargetConfigs.describe(changes)));
+        }
+    }
+
+    boolean isRefused() {
+        return !refusals.isEmpty();
+    }
+
+    boolean recreates() {
+        return recreates;
+    }
+
+    /** Whether the target's topic can be used as it is. */
+    boolean isReady() {
+        return !recreates && target.partitions() == local.partitions();
+    }
+
+    Topic target() {
+        return target;
+    }
+
+    Template template() {
+        return template;
+    }
+
+    List<TargetLog> logs() {
+        return logs;
+    }
+
+    Optional<Push> earlier() {
+        return earlier;
+    }
+
+    List<PushProgress> starts() {
+        return surveys.stream().map(Survey::start).toList();
+    }
+
+    void add(Notice notice) {
+        notices.add(notice);
+    }
+
+    TopicResult result() {
+        return isRefused()
+                ? PushResults.refused(
+                        local.name(),
+                        Stream.concat(refusals.stream(), notices.stream()).toList())
+                : PushResults.ok(local.name(), List.copyOf(notices));
+    }
+}

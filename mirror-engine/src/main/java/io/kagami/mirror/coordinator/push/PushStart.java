@@ -1,0 +1,196 @@
+package io.kagami.mirror.coordinator.push;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Halt;
+import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.TargetConfigs;
+import io.kagami.mirror.peer.PushCalls.SalvageStep;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.source.TargetTopics.Topic;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Plans the push of one topic, prepares the target and stores the push. A successor repeats it from the beginning, and plans with what it finds.
+ * Used on the mirror's loop only.
+ */
+record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
+    CompletableFuture<TopicResult> run() {
+        boolean recreate = operation.request().selection().permits().contains(Permit.RECREATE);
+        PushedTopic running = peers.mirror().pushed(local.name()).orElse(null);
+        TopicResult unchanged = PushResults.ok(local.name(), List.of(StatusCode.ALREADY_PUSHED.of()));
+        if (running != null && !recreate) {
+            return completedFuture(running.push()
+                    .failure()
+                    .map(cause -> PushResults.refused(local.name(), cause))
+                    .orElse(unchanged));
+        }
+        return retry(() -> peers.topics().describe(local.name()))
+                .thenCompose(target -> running != null
+                                && running.push().failure().isEmpty()
+                                && running.push().target().topicId().equals(target.id())
+                        ? completedFuture(unchanged)
+                        : plan(recreate));
+    }
+
+    private CompletableFuture<TopicResult> plan(boolean recreate) {
+        return retry(() -> peers.topics()
+                        .describe(local.name())
+                        .thenCompose(target -> PushPlan.of(peers, local, target, recreate)))
+                .thenCompose(plan -> {
+                    if (plan.isRefused() || operation.request().isDryRun()) {
+                        return completedFuture(plan.result());
+                    }
+                    // The partitions of a failed push that still write would look like active writers, and reach the
+                    // new topic.
+                    PushedTopic running = peers.mirror()
+                            .pushed(local.name())
+                            .filter(topic -> !topic.push().paused())
+                            .orElse(null);
+                    return running == null
+                            ? carryOut(plan)
+                            : peers.change(List.of(running.paused(true)))
+                                    .thenCompose(paused -> peers.awaitRelease(local.name()))
+                                    .thenCompose(released -> plan(recreate));
+                });
+    }
+
+    private CompletableFuture<TopicResult> carryOut(PushPlan plan) {
+        CompletableFuture<PushPlan> ready = plan.isReady()
+                ? completedFuture(plan)
+                : salvage(plan)
+                        .thenCompose(saved -> retry(() ->
+                                peers.topics().describe(local.name()).thenCompose(target -> prepare(plan, target))));
+        return ready.thenCompose(last -> last.isRefused()
+                ? completedFuture(last.result())
+                : retry(() -> store(last)).thenApply(stored -> plan.result()));
+    }
+
+    private CompletableFuture<Void> salvage(PushPlan plan) {
+        if (!plan.recreates()) {
+            return completedFuture(null);
+        }
+        return peers.flow()
+                .each(
+                        peers.mirror()
+                                .partitionsOf(local)
+                                .subList(0, plan.logs().size()),
+                        PushPeers.PARTITIONS_AT_ONCE,
+                        id -> {
+                            TargetLog log = plan.logs().get(id.partition());
+                            return peers.flow()
+                                    .iterate(
+                                            new SalvageStep(log.startOffset(), 0),
+                                            sum -> sum.nextOffset() >= log.endOffset(),
+                                            sum -> retry(() -> peers.atLeader(
+                                                            id,
+                                                            leader -> leader.salvage(
+                                                                    id, plan.partition(log), sum.nextOffset())))
+                                                    .thenApply(step -> new SalvageStep(
+                                                            step.nextOffset(), sum.records() + step.records())));
+                        })
+                .thenAccept(all -> plan.add(StatusCode.PUSH_SALVAGED
+                        .of(all.stream().mapToLong(SalvageStep::records).sum())
+                        .with("mirror", peers.mirror().name())));
+    }
+
+    /** Takes one step and fails, until the target's metadata shows the wanted topic. That topic gets a plan of its own. */
+    private CompletableFuture<PushPlan> prepare(PushPlan plan, Topic target) {
+        CompletableFuture<?> step;
+        if (!target.exists()) {
+            step = peers.topics().create(target, local.partitions(), plan.template());
+        } else if (plan.recreates() && target.id().equals(plan.target().id())) {
+            step = peers.flow()
+                    .on(peers.mirror().leadership().catchUp())
+                    .thenCompose(current -> plan.requireQuiet())
+                    .thenCompose(quiet -> {
+                        requireUnchanged();
+                        if (target.partitions() != plan.target().partitions()) {
+                            throw new Halt(StatusCode.SUPERSEDED.of());
+                        }
+                        return peers.topics().delete(target);
+                    });
+        } else if (target.partitions() < local.partitions()) {
+            step = peers.topics().grow(target, local.partitions());
+        } else {
+            return PushPlan.of(peers, local, target, false);
+        }
+        return step.thenApply(done -> {
+            throw new Refused(
+                    Errors.LEADER_NOT_AVAILABLE.code(),
+                    "the target's metadata does not show the prepared topic yet; repeat the command");
+        });
+    }
+
+    /** A restore or a deletion can have come in between, after which this cluster's log is no longer the one to keep. */
+    private void requireUnchanged() {
+        if (operation.hasEnded()
+                || peers.mirror().leadership().coordinatorTerm(peers.mirror().name()) != peers.term()
+                || !peers.mirror().cluster().topic(local.name()).equals(Optional.of(local))) {
+            throw new Halt(StatusCode.SUPERSEDED.of());
+        }
+    }
+
+    private CompletableFuture<Void> store(PushPlan plan) {
+        TargetConfigs configs = plan.template().configs();
+        DestinationConfigs own = peers.localConfigs(local.name());
+        boolean fills = plan.starts().stream().anyMatch(start -> start.origin().fillOffset() > 0);
+        CompletableFuture<Long> producerId = plan.earlier()
+                .map(push -> completedFuture(push.target().producerId()))
+                .orElseGet(peers.topics()::newProducerId);
+        CompletableFuture<Long> expiryMs =
+                peers.topics().producerExpiryMs(plan.target().controller());
+        return CompletableFuture.allOf(
+                        producerId, expiryMs, peers.topics().alter(local.name(), configs.forPush(own, fills), true))
+                .thenCompose(valid -> {
+                    requireUnchanged();
+                    Optional<Push> before =
+                            peers.mirror().pushes().find(local.name()).map(PushedTopic::push);
+                    if (before.filter(push -> push.isActive()
+                                    && !push.mirror().equals(peers.mirror().name()))
+                            .isPresent()) {
+                        throw new Halt(StatusCode.TOPIC_PUSHED.of(before.get().mirror()));
+                    } else if (before.filter(push -> push.isActive()
+                                    && push.target()
+                                            .topicId()
+                                            .equals(plan.target().id()))
+                            .isPresent()) {
+                        return completedFuture(null); // An attempt with an unknown outcome has stored it.
+                    }
+                    Push.Target target = new Push.Target(
+                            plan.target().id(),
+                            producerId.join(),
+                            expiryMs.join(),
+                            configs.batchBytes(own),
+                            configs.original());
+                    Push push = new Push(
+                            peers.mirror().name(),
+                            0,
+                            before.map(Push::index).orElse(0L),
+                            Push.Stage.PREPARING,
+                            false,
+                            target,
+                            plan.starts());
+                    return peers.mirror()
+                            .pushes()
+                            .start(peers.term(), local.topicId(), push)
+                            .thenApply(stored -> null);
+                });
+    }
+
+    private <T> CompletableFuture<T> retry(Supplier<CompletableFuture<T>> step) {
+        return peers.flow().retry(PushPeers.RETRY_MS, step);
+    }
+}

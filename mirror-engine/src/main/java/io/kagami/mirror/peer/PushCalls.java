@@ -1,0 +1,51 @@
+package io.kagami.mirror.peer;
+
+import io.kagami.mirror.core.PushCost;
+import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.status.PushStatus;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
+import io.kagami.protocol.status.Notice;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
+
+/** The requests about pushed partitions that their leader serves. */
+public interface PushCalls {
+    /**
+     * The target's side of a partition that is to be pushed.
+     *
+     * @param canFill whether the principal may delete the records that advance an empty log
+     */
+    record Target(Uuid topicId, TargetLog log, boolean compacted, boolean canFill) {}
+
+    /**
+     * @param start the progress that a push would begin with
+     * @param obstacle why the target's log cannot be continued, or null
+     * @param lacksHistory whether the target has deleted mirrored records that this cluster still has
+     */
+    record Survey(PushProgress start, PushCost cost, Notice obstacle, boolean lacksHistory) {}
+
+    record SalvageStep(long nextOffset, long records) {}
+
+    /** Compares the ends of both logs, and changes nothing. */
+    CompletionStage<Survey> survey(MirrorPartition partition, Target target);
+
+    /** Saves the next of the target's records that this cluster lacks, with a ledger entry. */
+    CompletionStage<SalvageStep> salvage(MirrorPartition partition, Target target, long fromOffset);
+
+    /**
+     * Omits the partitions that the node does not lead.
+     *
+     * @param compare makes the partitions compare their pushed records during the next seconds
+     */
+    CompletionStage<List<PushStatus>> statuses(List<String> topics, boolean compare);
+
+    CompletionStage<VerifyMirrorRecordsResponse> verify(
+            MirrorPartition partition, long fromOffset, long toOffset, int bytes);
+
+    /** Stores the position from which a partition that was handed over is mirrored again. */
+    CompletionStage<KeptPrefix> prepareStandby(MirrorPartition partition);
+}

@@ -1,0 +1,117 @@
+package io.kagami.mirror.push;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Flow;
+import io.kagami.mirror.Stages;
+import io.kagami.mirror.ports.LocalPushes;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.RecordComparison.Result;
+import io.kagami.mirror.push.RecordComparison.Rules;
+import io.kagami.mirror.source.RangeReader;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.MalformedRecords;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+
+/** Fetches ranges of the target's logs, and compares them with this cluster's on a reader thread. Used on the mirror's loop only. */
+final class LogComparer {
+    static final int FETCH_BYTES = 4 << 20;
+
+    private static final int STEPS_AT_ONCE = 8;
+    private static final int LOCAL_READ_BYTES = 256 << 10;
+    private static final int LOOK_BACK_OFFSETS = 100;
+    private static final int QUOTA_PAUSE_MAX_MS = 5_000;
+
+    /** One partition on both clusters. */
+    record Pair(MirrorPartition id, Uuid targetTopicId, Rules rules) {}
+
+    private final PushContext context;
+    private final RangeReader ranges;
+    private final Flow.Gate steps;
+
+    LogComparer(PushContext context, RangeReader ranges) {
+        this.context = context;
+        this.ranges = ranges;
+        this.steps = new Flow.Gate(context.flow(), STEPS_AT_ONCE);
+    }
+
+    CompletableFuture<Result> step(Pair pair, long from, long to, int bytes) {
+        return step(pair, from, to, bytes, batches -> completedFuture(null));
+    }
+
+    /**
+     * Compares one response, which a quota can leave empty.
+     *
+     * @param onlyOnTarget gets the batches that this cluster lacks, on the reader thread; the step lasts until its result completes
+     */
+    CompletableFuture<Result> step(
+            Pair pair, long from, long to, int bytes, Function<List<BatchView>, CompletionStage<?>> onlyOnTarget) {
+        SourceKey key =
+                new SourceKey(pair.id().topic(), pair.targetTopicId(), pair.id().partition());
+        return steps.run(() -> Stages.<RangeReader.Batches>of(
+                        fetched -> ranges.readCommitted(key, from, Math.min(bytes, FETCH_BYTES), fetched))
+                .thenCompose(fetched -> {
+                    if (fetched.throttleMs() > 0) {
+                        return context.flow()
+                                .delay(Math.min(QUOTA_PAUSE_MAX_MS, fetched.throttleMs()))
+                                .thenApply(later -> Result.at(from));
+                    }
+                    return completedFuture(fetched)
+                            .thenComposeAsync(
+                                    batches -> {
+                                        RecordComparison comparison =
+                                                new RecordComparison(pair.rules(), local(pair.id()));
+                                        Batches target = Batches.of(
+                                                batches.batches(),
+                                                next -> batches.aborted(),
+                                                batches.startOffset() > from ? batches.startOffset() : to);
+                                        if (target.nextOffset() <= from) {
+                                            throw new MalformedRecords(
+                                                    "the target has responded with batches below offset " + from);
+                                        }
+                                        Result result = comparison.run(target, from, to);
+                                        return onlyOnTarget
+                                                .apply(comparison.onlyOnTarget())
+                                                .thenApply(taken -> result);
+                                    },
+                                    context.mirror().pushes().readers())
+                            .whenComplete((result, failure) -> fetched.close());
+                }));
+    }
+
+    private RecordComparison.Local local(MirrorPartition id) {
+        LocalPushes.LeaderLog log = context.log(id);
+        return new RecordComparison.Local(
+                log.view().startOffset(),
+                log.lastStableOffset(),
+                log.view().compactedTo(),
+                from -> Batches.read(log, from, Long.MAX_VALUE, LOCAL_READ_BYTES, ByteBuffer::allocate));
+    }
+
+    /** Ends at the first difference. */
+    CompletableFuture<Result> range(Pair pair, long from, long to) {
+        return context.flow()
+                .iterate(Result.at(from), sum -> sum.nextOffset() >= to || sum.difference() != null, sum -> step(
+                                pair, sum.nextOffset(), to, FETCH_BYTES)
+                        .thenApply(sum::then));
+    }
+
+    /** Compares backwards from {@code to} until a record is equal or differs, because either cluster can have lost and replaced its last records. */
+    CompletableFuture<Result> lookBack(Pair pair, long floor, long to) {
+        return lookBack(pair, floor, to, LOOK_BACK_OFFSETS);
+    }
+
+    private CompletableFuture<Result> lookBack(Pair pair, long floor, long to, long offsets) {
+        long from = Math.max(floor, to - offsets);
+        return range(pair, from, to)
+                .thenCompose(last -> from == floor || last.equal() > 0 || last.difference() != null
+                        ? completedFuture(last)
+                        : lookBack(pair, floor, from, 4 * offsets).thenApply(last::then));
+    }
+}

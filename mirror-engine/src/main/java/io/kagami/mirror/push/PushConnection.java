@@ -1,0 +1,273 @@
+package io.kagami.mirror.push;
+
+import io.kagami.mirror.Halt;
+import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.TargetClient;
+import io.kagami.mirror.source.TargetLogs;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
+import org.apache.kafka.common.message.WriteTxnMarkersResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * One connection to a target broker, and the requests of the partitions that write through it. It never reconnects, because a batch on a new
+ * connection could overtake its predecessor. Used on the mirror's loop only.
+ */
+final class PushConnection {
+    private static final int REQUESTS_MAX = 10;
+    private static final int REQUEST_BYTES = 512 << 10;
+    private static final int MARKERS_PER_REQUEST = 1_000;
+    private static final int QUOTA_PAUSE_MAX_MS = 60_000;
+
+    /** The target refuses these batches every time. */
+    private static final Set<Errors> REJECTIONS = Set.of(
+            Errors.MESSAGE_TOO_LARGE,
+            Errors.RECORD_LIST_TOO_LARGE,
+            Errors.INVALID_RECORD,
+            Errors.INVALID_TIMESTAMP,
+            Errors.CORRUPT_MESSAGE,
+            Errors.INVALID_REQUEST,
+            Errors.POLICY_VIOLATION,
+            Errors.INVALID_PRODUCER_EPOCH,
+            Errors.UNSUPPORTED_COMPRESSION_TYPE,
+            Errors.UNSUPPORTED_FOR_MESSAGE_FORMAT);
+
+    private record Sent(PushWriter writer, Write write) {}
+
+    private final PushContext context;
+    private final CompletableFuture<Connection> opened;
+    private final Set<PushWriter> ready = new LinkedHashSet<>();
+    private int requests;
+    private long pausedUntilMs = Long.MIN_VALUE;
+    private boolean flushing;
+
+    PushConnection(PushContext context, int broker) {
+        this.context = context;
+        this.opened = context.flow()
+                .on(context.client().cluster().client().connect(broker))
+                .thenCompose(this::verified);
+        opened.whenComplete((connection, failure) -> flushSoon());
+    }
+
+    private CompletableFuture<Connection> verified(Connection connection) {
+        SourceCluster cluster = context.client().cluster();
+        return context.client()
+                .response(connection.send(new MetadataRequestData().setTopics(List.of())), MetadataResponseData.class)
+                .thenApply(response -> {
+                    if (!cluster.trusted(response.clusterId())) {
+                        connection.close();
+                        throw new Halt(cluster.wrongCluster());
+                    }
+                    return connection;
+                });
+    }
+
+    boolean isClosed() {
+        return opened.isCompletedExceptionally()
+                || (opened.isDone() && !opened.join().open());
+    }
+
+    /** The writer has something to send. */
+    void offer(PushWriter writer) {
+        ready.add(writer);
+        flushSoon();
+    }
+
+    private void flushSoon() {
+        if (flushing || ready.isEmpty() || !opened.isDone()) {
+            return;
+        }
+        flushing = true;
+        MirrorExecutor loop = context.flow().loop();
+        if (pausedUntilMs > loop.elapsedMs()) {
+            loop.after(pausedUntilMs - loop.elapsedMs(), this::flush);
+        } else {
+            loop.post(this::flush);
+        }
+    }
+
+    private void flush() {
+        flushing = false;
+        Throwable refused = opened.handle((connection, failure) -> failure).join();
+        while (!ready.isEmpty() && refused != null) {
+            next().stop(refused);
+        }
+        while (!ready.isEmpty() && requests < REQUESTS_MAX) {
+            sendRound();
+        }
+    }
+
+    private PushWriter next() {
+        PushWriter writer = ready.iterator().next();
+        ready.remove(writer);
+        return writer;
+    }
+
+    /** Takes at most one write from each partition. */
+    private void sendRound() {
+        List<Sent> batches = new ArrayList<>();
+        List<Sent> markers = new ArrayList<>();
+        long bytes = 0;
+        long room = MARKERS_PER_REQUEST;
+        while (!ready.isEmpty() && bytes < REQUEST_BYTES && room > 0) {
+            PushWriter writer = next();
+            Write write = writer.take(this, room);
+            if (write != null && write.isMarkers()) {
+                markers.add(new Sent(writer, write));
+                room -= write.count();
+            } else if (write != null) {
+                batches.add(new Sent(writer, write));
+                bytes += write.sizeInBytes();
+            }
+        }
+        if (!markers.isEmpty()) {
+            track(markers, 0, writeMarkers(markers));
+        }
+        if (!batches.isEmpty()) {
+            track(batches, bytes, produce(batches));
+            batches.forEach(each -> each.writer().pump());
+        }
+    }
+
+    /** @param response gives the offset at which each write has landed, or throws its error */
+    private void track(List<Sent> writes, long bytes, CompletableFuture<Function<Sent, Long>> response) {
+        long sentAtMs = context.flow().loop().elapsedMs();
+        requests++;
+        response.whenComplete((offsets, failure) -> {
+            requests--;
+            context.window().onRoundTrip(bytes, context.flow().loop().elapsedMs() - sentAtMs);
+            flushSoon();
+        });
+        writes.forEach(each -> context.mirror()
+                .onLoop(
+                        response.thenApply(offsets -> offsets.apply(each)),
+                        offset -> each.writer().onAppended(each.write(), offset),
+                        each.writer()::onFailed));
+    }
+
+    private CompletableFuture<Function<Sent, Long>> produce(List<Sent> batches) {
+        // The target must respond before the connection gives up, or the outcome is unknown.
+        ProduceRequestData request = new ProduceRequestData()
+                .setAcks((short) -1)
+                .setTimeoutMs(context.mirror().config().requestTimeoutMs() / 2);
+        Map<Uuid, TopicProduceData> topics = new LinkedHashMap<>();
+        for (Sent each : batches) {
+            At at = each.writer().at();
+            topics.computeIfAbsent(
+                            each.writer().target().topicId(),
+                            id -> new TopicProduceData().setName(at.topic()).setTopicId(id))
+                    .partitionData()
+                    .add(new PartitionProduceData()
+                            .setIndex(at.partition())
+                            .setRecords(RecordBatches.toRecords(each.write().batch())));
+        }
+        topics.values().forEach(request.topicData()::add);
+        return send(request, ProduceResponseData.class).thenApply(response -> {
+            pausedUntilMs = Math.max(
+                    pausedUntilMs,
+                    context.flow().loop().elapsedMs() + Math.min(QUOTA_PAUSE_MAX_MS, response.throttleTimeMs()));
+            Map<At, PartitionProduceResponse> found = new HashMap<>();
+            for (TopicProduceResponse topic : response.responses()) {
+                String name = topics.containsKey(topic.topicId())
+                        ? topics.get(topic.topicId()).name()
+                        : topic.name();
+                topic.partitionResponses().forEach(each -> found.put(new At(name, each.index()), each));
+            }
+            return sent ->
+                    baseOffset(sent, TargetLogs.require(found, sent.writer().at()));
+        });
+    }
+
+    private static long baseOffset(Sent sent, PartitionProduceResponse response) {
+        Errors error = Errors.forCode(response.errorCode());
+        if (REJECTIONS.contains(error)) {
+            throw new Halt(StatusCode.PUSH_REJECTED
+                    .of(sent.write().offset(), error.name())
+                    .with("detail", response.errorMessage())
+                    .map(Printable::text));
+        }
+        TargetClient.check(
+                ApiKeys.PRODUCE,
+                response.errorCode(),
+                response.errorMessage(),
+                AclOperation.WRITE,
+                sent.writer().at().topic());
+        if (response.logAppendTimeMs() >= 0) {
+            // The response to a duplicate has a time too, so the comparison that follows decides.
+            throw new Refused(Errors.INVALID_TIMESTAMP.code(), "the target has reported a log append time");
+        }
+        return response.baseOffset();
+    }
+
+    /** The response has no offsets, and merges the errors of a partition's markers. A broker serves the ListOffsets behind it only afterwards. */
+    private CompletableFuture<Function<Sent, Long>> writeMarkers(List<Sent> runs) {
+        WriteTxnMarkersRequestData request = new WriteTxnMarkersRequestData();
+        for (Sent each : runs) {
+            At at = each.writer().at();
+            WritableTxnMarker abort = new WritableTxnMarker()
+                    .setProducerId(each.writer().target().producerId())
+                    .setCoordinatorEpoch(each.writer().generation())
+                    .setTransactionResult(false)
+                    .setTopics(List.of(new WritableTxnMarkerTopic()
+                            .setName(at.topic())
+                            .setPartitionIndexes(List.of(at.partition()))));
+            request.markers().addAll(Collections.nCopies((int) each.write().count(), abort));
+        }
+        CompletableFuture<WriteTxnMarkersResponseData> written = send(request, WriteTxnMarkersResponseData.class);
+        List<At> partitions = runs.stream().map(each -> each.writer().at()).toList();
+        CompletableFuture<ListOffsetsResponseData> ends = send(
+                context.logs().request(partitions, TargetLogs.Bound.HIGH_WATERMARK), ListOffsetsResponseData.class);
+        return written.thenCombine(ends.thenApply(TargetLogs::offsets), (response, endOffsets) -> {
+            Map<At, Short> errors = new HashMap<>();
+            response.markers().forEach(marker -> marker.topics().forEach(topic -> topic.partitions()
+                    .forEach(each -> errors.put(new At(topic.name(), each.partitionIndex()), each.errorCode()))));
+            return sent -> {
+                short error = TargetLogs.require(errors, sent.writer().at());
+                if (error == Errors.CLUSTER_AUTHORIZATION_FAILED.code()) {
+                    throw new Halt(TargetClient.markersDenied());
+                }
+                TargetClient.check(ApiKeys.WRITE_TXN_MARKERS, error, null);
+                return endOffsets.apply(sent.writer().at()) - sent.write().count();
+            };
+        });
+    }
+
+    private <T> CompletableFuture<T> send(ApiMessage request, Class<T> type) {
+        return context.client().response(opened.join().send(request), type);
+    }
+
+    void close() {
+        opened.thenAccept(Connection::close);
+    }
+}

@@ -1,0 +1,105 @@
+package io.kagami.mirror.push;
+
+import io.kagami.mirror.Flow;
+import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.RangeReader;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.TargetClient;
+import io.kagami.mirror.source.TargetLogs;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/** What the pushed partitions of one mirror share on this node. Used on the mirror's loop only. */
+final class PushContext {
+    /** A broker handles one request of a connection at a time, and its socket buffer limits each connection on a long link. */
+    private static final int CONNECTIONS_PER_BROKER = 8;
+
+    private record Slot(int broker, int number) {}
+
+    private final LeaderContext mirror;
+    private final TargetClient client;
+    private final TargetLogs logs;
+    private final PushWindow window;
+    private final PushLease lease;
+    private final LogComparer comparer;
+    private final Map<Slot, PushConnection> connections = new HashMap<>();
+    private final Map<Integer, Integer> lastSlots = new HashMap<>();
+
+    PushContext(LeaderContext mirror, SourceCluster cluster, FlightBudget budget, RangeReader ranges) {
+        this.mirror = mirror;
+        this.client = new TargetClient(new Flow(mirror.executor()), cluster);
+        this.logs = new TargetLogs(client);
+        this.window = new PushWindow(mirror, budget);
+        this.lease = new PushLease(mirror);
+        this.comparer = new LogComparer(this, ranges);
+    }
+
+    LeaderContext mirror() {
+        return mirror;
+    }
+
+    Flow flow() {
+        return client.flow();
+    }
+
+    TargetClient client() {
+        return client;
+    }
+
+    TargetLogs logs() {
+        return logs;
+    }
+
+    PushWindow window() {
+        return window;
+    }
+
+    PushLease lease() {
+        return lease;
+    }
+
+    LogComparer comparer() {
+        return comparer;
+    }
+
+    /**
+     * Any thread.
+     *
+     * @throws Refused if the log cannot be read now
+     */
+    LeaderLog log(MirrorPartition id) {
+        return mirror.pushes()
+                .log(id)
+                .orElseThrow(() -> new Refused(
+                        Errors.NOT_LEADER_OR_FOLLOWER.code(),
+                        "the log of " + id + " is offline, or its leader is changing"));
+    }
+
+    /** Runs work that blocks on the partition's log. */
+    <T> CompletableFuture<T> read(MirrorPartition id, Function<LeaderLog, T> work) {
+        return flow().on(CompletableFuture.supplyAsync(
+                () -> work.apply(log(id)), mirror.pushes().readers()));
+    }
+
+    /** Hands out a broker's connections in turn. */
+    PushConnection connection(int broker) {
+        int number = lastSlots.merge(broker, 1, (last, one) -> (last + one) % CONNECTIONS_PER_BROKER);
+        return connections.compute(
+                new Slot(broker, number),
+                (slot, open) -> open == null || open.isClosed() ? new PushConnection(this, broker) : open);
+    }
+
+    /** Frees connections and buffers. No write may be in flight. */
+    void trim() {
+        connections.values().forEach(PushConnection::close);
+        connections.clear();
+        window.trim();
+    }
+}

@@ -1,0 +1,263 @@
+package io.kagami.mirror.push;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.Halt;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.PushCost;
+import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.push.ChunkEncoder.Chunk;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.client.AnswerLost;
+import io.kagami.protocol.records.PlainBatches;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Writes one partition in one generation. It never resends: the first error or unexpected offset ends it. Used on the mirror's loop only. */
+final class PushWriter {
+    /** As many batches can be misplaced behind a foreign write. */
+    static final int IN_FLIGHT_MAX = 5;
+
+    private final PushContext context;
+    private final PartitionPush owner;
+    private final int generation;
+    private final int broker;
+
+    /** Of this cluster's log. Another one can mean that the log has lost records. */
+    private final int leaderEpoch;
+
+    /** Unless it is 0, the writer only advances the target to this offset. */
+    private final long fillOffset;
+
+    private final Deque<Chunk> chunks = new ArrayDeque<>();
+    private final Deque<Write> queued = new ArrayDeque<>();
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
+    private PushConnection connection;
+
+    /** Null unless a read is running. */
+    private CompletableFuture<Chunk> reading;
+
+    /** Null unless it waits for the log to grow. */
+    private Runnable cancelWait;
+
+    private long readOffset;
+    private int sequence;
+    private int inFlight;
+
+    /** By when the target may have forgotten the sequence of the last write, by the wall clock. */
+    private long forgottenAtMs = Long.MIN_VALUE;
+
+    /** Whether the target would reject a batch behind those in flight, if one of them fails. */
+    private boolean ordered;
+
+    private boolean stopped;
+    private Throwable failure;
+
+    PushWriter(PushContext context, PartitionPush owner, TargetLog log, PushProgress claim, int leaderEpoch) {
+        this.context = context;
+        this.owner = owner;
+        this.generation = claim.generation();
+        this.broker = log.leader();
+        this.leaderEpoch = leaderEpoch;
+        this.fillOffset =
+                log.endOffset() < claim.origin().fillOffset() ? claim.origin().fillOffset() : 0;
+        this.readOffset = log.endOffset();
+        this.sequence = log.nextSequence(owner.target().producerId());
+    }
+
+    At at() {
+        return owner.at();
+    }
+
+    Push.Target target() {
+        return owner.target();
+    }
+
+    int generation() {
+        return generation;
+    }
+
+    /** Completes when the writer has stopped and nothing is in flight. It fails with the first error. */
+    CompletableFuture<Void> ended() {
+        return ended;
+    }
+
+    boolean isIdle() {
+        return !stopped && inFlight == 0;
+    }
+
+    /** Reads and sends what is possible now. */
+    void pump() {
+        if (stopped) {
+            return;
+        }
+        if (canSend()) {
+            if (connection == null || (connection.isClosed() && inFlight == 0)) {
+                connection = context.connection(broker);
+            }
+            connection.offer(this);
+        }
+        if (reading == null && queued.size() <= 1) {
+            read();
+        }
+    }
+
+    private void read() {
+        long from = readOffset;
+        int batchBytes = target().batchBytes();
+        if (fillOffset > 0) {
+            if (from < fillOffset) {
+                await(context.window().read((encoder, bytes) -> encoder.fill(from, fillOffset, batchBytes)));
+            } else if (chunks.isEmpty()) {
+                stop(null);
+            }
+            return;
+        }
+        LeaderLog log = context.mirror()
+                .pushes()
+                .log(owner.id())
+                .filter(now -> now.leaderEpoch() == leaderEpoch)
+                .orElse(null);
+        if (log == null) {
+            stop(null);
+        } else if (from < log.lastStableOffset()) {
+            await(context.window().read((encoder, bytes) -> encoder.read(sameLog(), from, bytes, batchBytes)));
+        } else if (cancelWait == null) {
+            cancelWait = context.mirror().pushes().onAppend(owner.id(), log.highWatermark(), () -> context.flow()
+                    .loop()
+                    .post(() -> {
+                        cancelWait = null;
+                        pump();
+                    }));
+        }
+    }
+
+    /** On a reader thread. */
+    private LeaderLog sameLog() {
+        LeaderLog log = context.log(owner.id());
+        if (log.leaderEpoch() != leaderEpoch) {
+            throw new Refused(Errors.FENCED_LEADER_EPOCH.code(), "the partition has a new leader epoch");
+        }
+        return log;
+    }
+
+    private void await(CompletableFuture<Chunk> read) {
+        reading = read;
+        read.thenAccept(this::onChunk).exceptionally(cause -> {
+            if (!stopped) {
+                stop(cause);
+            }
+            return null;
+        });
+    }
+
+    private void onChunk(Chunk chunk) {
+        reading = null;
+        chunks.add(chunk);
+        for (Write write : chunk.writes()) {
+            if (write.isMarkers() && write.count() > PushCost.HOLES_MAX) {
+                throw new Halt(StatusCode.PUSH_TOO_SPARSE.of(at().partition(), write.count(), PushCost.HOLES_MAX));
+            }
+        }
+        queued.addAll(chunk.writes());
+        readOffset = chunk.endOffset();
+        pump();
+    }
+
+    /** A marker has no sequence, so it would take the offset of a failed batch before it, and a batch that of a failed marker. */
+    private boolean canSend() {
+        return !stopped
+                && !queued.isEmpty()
+                && (inFlight == 0
+                        || (ordered
+                                && inFlight < IN_FLIGHT_MAX
+                                && !queued.peek().isMarkers()));
+    }
+
+    /** Returns the write that the caller must send at once, or null. */
+    Write take(PushConnection via, long markersMax) {
+        if (!via.equals(connection) || !canSend() || !context.lease().isHeldFor(this)) {
+            return null;
+        }
+        if (!owner.mayWrite()) {
+            stop(null);
+            return null;
+        }
+        Write write = queued.remove();
+        long nowMs = context.flow().loop().nowMs();
+        long timestamp = write.isMarkers() ? nowMs : BatchHeader.maxTimestamp(write.batch(), 0);
+        // Kafka expires a producer by the time of its last record, and then accepts any sequence. Half of that period
+        // is the margin for clocks.
+        ordered = write.kind() == Write.Kind.FILLER
+                ? forgottenAtMs != Long.MIN_VALUE
+                : write.kind() == Write.Kind.RECORDS && nowMs < forgottenAtMs;
+        forgottenAtMs = Math.min(nowMs, timestamp) + target().producerExpiryMs() / 2;
+        inFlight++;
+        if (!write.isMarkers()) {
+            PlainBatches.stamp(write.batch(), target().producerId(), sequence);
+            sequence = (int) ((sequence + write.count()) & Integer.MAX_VALUE);
+        } else if (write.count() > markersMax) {
+            queued.addFirst(Write.markers(write.kind(), write.offset() + markersMax, write.endOffset()));
+            return Write.markers(write.kind(), write.offset(), write.offset() + markersMax);
+        }
+        return write;
+    }
+
+    void onAppended(Write write, long offset) {
+        if (offset != write.offset()) {
+            onFailed(new Refused(
+                    Errors.OFFSET_OUT_OF_RANGE.code(),
+                    "the target has appended offset " + write.offset() + " at " + offset));
+            return;
+        }
+        inFlight--;
+        if (failure == null) {
+            owner.onConfirmed(write);
+            if (write.endOffset() == chunks.peek().endOffset()) {
+                context.window().release(chunks.remove());
+            }
+        }
+        pump();
+        endIfDrained();
+    }
+
+    void onFailed(Throwable cause) {
+        inFlight--;
+        if (cause instanceof AnswerLost) {
+            owner.onUnanswered();
+        }
+        stop(cause);
+    }
+
+    /** @param cause null for no error */
+    void stop(Throwable cause) {
+        stopped = true;
+        failure = failure == null ? cause : failure;
+        if (reading != null) {
+            reading.cancel(false);
+        }
+        if (cancelWait != null) {
+            cancelWait.run();
+        }
+        endIfDrained();
+    }
+
+    private void endIfDrained() {
+        if (!stopped || inFlight > 0) {
+            return;
+        }
+        while (!chunks.isEmpty()) {
+            context.window().release(chunks.remove());
+        }
+        if (failure == null) {
+            ended.complete(null);
+        } else {
+            ended.completeExceptionally(failure);
+        }
+    }
+}

@@ -1,0 +1,195 @@
+package io.kagami.mirror.push;
+
+import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.core.PushProgress;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.RecordCursor;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.LongFunction;
+
+/** Compares what a {@code read_committed} consumer sees in one range of both logs. It blocks on this cluster's disk. Not thread-safe. */
+final class RecordComparison {
+    /** Bounds the keys that are looked up at once. */
+    private static final int SUSPECTS_MAX = 100_000;
+
+    /**
+     * Which differences compaction explains.
+     *
+     * @param producerId the push's, or {@link #NO_PRODUCER}
+     * @param sharedOffset below it, the target's batches are known to be copies, whoever wrote them
+     * @param exclusive whether any other producer's batch from there on is a difference
+     * @param sparseOffset below it, the target may lack records
+     * @param compaction of the replicas that have pushed
+     */
+    record Rules(
+            long producerId,
+            long sharedOffset,
+            boolean exclusive,
+            long sparseOffset,
+            PushProgress.Compaction compaction) {
+        static final long NO_PRODUCER = Long.MIN_VALUE;
+    }
+
+    /** This cluster's log. */
+    record Local(long startOffset, long lastStableOffset, long compactedOffset, LongFunction<Batches> reads) {}
+
+    /**
+     * @param equal the records that are equal in both logs
+     * @param difference the first, or null
+     */
+    record Result(long nextOffset, long bytes, long targetRecords, long equal, Notice difference) {
+        static Result at(long offset) {
+            return new Result(offset, 0, 0, 0, null);
+        }
+
+        Result then(Result next) {
+            return new Result(
+                    next.nextOffset,
+                    bytes + next.bytes,
+                    targetRecords + next.targetRecords,
+                    equal + next.equal,
+                    next.difference);
+        }
+    }
+
+    private final Rules rules;
+    private final Local local;
+    private final Set<BatchView> onlyOnTarget = new LinkedHashSet<>();
+
+    /** By key, the last record that the target lacks, and that another replica may have compacted. */
+    private final Map<ByteBuffer, Long> suspects = new HashMap<>();
+
+    private long targetRecords;
+    private long equal;
+    private Notice difference;
+
+    RecordComparison(Rules rules, Local local) {
+        this.rules = rules;
+        this.local = local;
+    }
+
+    /** Compares from the offset to the end of the target's batches, but not beyond {@code to}. */
+    Result run(Batches target, long from, long to) {
+        long end = Math.min(to, target.nextOffset());
+        LogCursor theirs = new LogCursor(offset -> target, from, end);
+        LogCursor ours = new LogCursor(
+                local.reads(), Math.max(from, local.startOffset()), Math.min(end, local.lastStableOffset()));
+        while (theirs.offset() < end || ours.offset() < end) {
+            boolean onTarget = theirs.offset() <= ours.lastOffset();
+            boolean onLocal = ours.offset() <= theirs.lastOffset();
+            if (onTarget) {
+                checkTarget(theirs, onLocal ? ours : null);
+            }
+            if (onLocal && ours.isRecord() && !(onTarget && theirs.isRecord())) {
+                checkMissing(ours.record());
+            }
+            long last = Math.min(theirs.lastOffset(), ours.lastOffset());
+            if (theirs.lastOffset() == last) {
+                theirs.next();
+            }
+            if (ours.lastOffset() == last) {
+                ours.next();
+            }
+        }
+        resolveSuspects();
+        return new Result(
+                end,
+                target.all().stream()
+                        .mapToLong(batch -> batch.view().sizeInBytes())
+                        .sum(),
+                targetRecords,
+                equal,
+                difference);
+    }
+
+    /** The target's batches with records that would be lost with its topic. */
+    List<BatchView> onlyOnTarget() {
+        return List.copyOf(onlyOnTarget);
+    }
+
+    /** @param ours null if this cluster has nothing at the offset */
+    private void checkTarget(LogCursor theirs, LogCursor ours) {
+        long offset = theirs.offset();
+        boolean pushed = theirs.batch().producerId() == rules.producerId();
+        boolean copy = pushed || offset < rules.sharedOffset();
+        if (!copy && rules.exclusive() && difference == null) {
+            difference = StatusCode.PUSH_FOREIGN_WRITE.of(theirs.batch().producerId(), offset);
+        }
+        if (!theirs.isRecord()) {
+            // Compaction may have removed the records that a failover aborted.
+            if (!copy && ControlRecord.of(theirs.batch().bytes(), 0).type() == ControlRecord.COMMIT) {
+                differ(offset, "the target has committed a transaction of its own");
+            }
+            return;
+        }
+        targetRecords++;
+        if (ours != null
+                && ours.isRecord()
+                && ours.record().timestamp() == theirs.record().timestamp()
+                && ours.record().content().equals(theirs.record().content())) {
+            equal++;
+        } else if (ours != null || !copy || offset >= local.lastStableOffset()) {
+            onlyOnTarget.add(theirs.batch());
+            differ(
+                    offset,
+                    ours != null && ours.isRecord()
+                            ? "the records are not equal"
+                            : "only the target has a visible record");
+        } else if (offset < local.startOffset() && !pushed) {
+            onlyOnTarget.add(theirs.batch());
+        }
+    }
+
+    private void checkMissing(RecordCursor record) {
+        if (record.offset() < rules.sparseOffset() || difference != null) {
+            return;
+        }
+        ByteBuffer key = record.key();
+        if (record.offset() >= rules.compaction().mostOffset()) {
+            lacks(record.offset());
+        } else if (key != null
+                && !(record.isTombstone()
+                        && record.offset() < rules.compaction().leastOffset())) {
+            suspects.put(ByteBuffer.allocate(key.remaining()).put(key).flip(), record.offset());
+            if (suspects.size() == SUSPECTS_MAX) {
+                resolveSuspects();
+            }
+        }
+    }
+
+    /** A record was rightly removed only if one with its key follows, in the range that the other replica had compacted and this one has not. */
+    private void resolveSuspects() {
+        if (suspects.isEmpty()) {
+            return;
+        }
+        long from = Math.max(Collections.min(suspects.values()), local.compactedOffset());
+        long to = Math.min(rules.compaction().mostOffset(), local.lastStableOffset());
+        for (LogCursor later = new LogCursor(local.reads(), from, to);
+                later.offset() < to && !suspects.isEmpty();
+                later.next()) {
+            if (later.isRecord() && suspects.getOrDefault(later.record().key(), Long.MAX_VALUE) < later.offset()) {
+                suspects.remove(later.record().key());
+            }
+        }
+        suspects.values().stream().min(Long::compare).ifPresent(this::lacks);
+        suspects.clear();
+    }
+
+    private void lacks(long offset) {
+        differ(offset, "the target lacks the record");
+    }
+
+    private void differ(long offset, String reason) {
+        if (difference == null) {
+            difference = StatusCode.PUSH_DIFFERS.of(offset, reason);
+        }
+    }
+}

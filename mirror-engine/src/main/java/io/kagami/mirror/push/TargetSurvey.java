@@ -1,0 +1,239 @@
+package io.kagami.mirror.push;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.PushCost;
+import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.peer.PushCalls.SalvageStep;
+import io.kagami.mirror.peer.PushCalls.Survey;
+import io.kagami.mirror.ports.LocalPushes;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.push.RecordComparison.Result;
+import io.kagami.mirror.push.RecordComparison.Rules;
+import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.PlainBatches;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import org.apache.kafka.common.Uuid;
+
+/** Finds how a partition of the target relates to this cluster's before a push, and salvages what only the target has. Used on the mirror's loop only. */
+final class TargetSurvey {
+    /** A smaller start offset is reached with markers if the principal may not delete records. */
+    private static final long MARKED_START_MAX = 10_000;
+
+    private static final PushProgress.Compaction UNCOMPACTED = new PushProgress.Compaction(0, 0);
+
+    /**
+     * What an earlier mirror or push has left.
+     *
+     * @param known its confirmed offset is the end of what both logs had then
+     */
+    private record History(long producerId, PushProgress known) {
+        static final History NONE = mirroredTo(0);
+
+        static History mirroredTo(long offset) {
+            return new History(
+                    Rules.NO_PRODUCER,
+                    new PushProgress(
+                            new PushProgress.Origin(offset, offset, 0),
+                            UNCOMPACTED,
+                            offset,
+                            offset,
+                            0,
+                            PushProgress.NO_OWNER,
+                            null));
+        }
+    }
+
+    private final PushContext context;
+    private final MirrorPartition id;
+    private final PushCalls.Target target;
+    private final TargetLog log;
+
+    TargetSurvey(PushContext context, MirrorPartition id, PushCalls.Target target) {
+        this.context = context;
+        this.id = id;
+        this.target = target;
+        this.log = target.log();
+    }
+
+    private CompletableFuture<History> history() {
+        if (log.endOffset() == 0) {
+            return completedFuture(History.NONE);
+        }
+        return context.client().metadata(id.topic()).thenCompose(leaders -> {
+            Push earlier = context.mirror()
+                    .pushes()
+                    .find(id.topic())
+                    .map(LocalPushes.PushedTopic::push)
+                    .filter(push -> push.target().topicId().equals(target.topicId())
+                            && id.partition() < push.partitions().size())
+                    .orElse(null);
+            if (earlier != null) {
+                return completedFuture(new History(
+                        earlier.target().producerId(),
+                        earlier.partitions().get(id.partition()).truncatedTo(log.endOffset())));
+            }
+            boolean mirrored = context.mirror()
+                    .cluster()
+                    .topic(id.topic())
+                    .filter(topic -> topic.sourceTopicId().equals(Uuid.ZERO_UUID)
+                            ? topic.topicId().equals(target.topicId())
+                            : topic.sourceTopicId().equals(target.topicId()))
+                    .isPresent();
+            return !mirrored
+                    ? completedFuture(History.NONE)
+                    : context.flow()
+                            .on(context.mirror()
+                                    .journal()
+                                    .readMemory(context.client().cluster().pinned(), id.topicId(), id.partition()))
+                            .thenApply(memory -> memory.stopped()
+                                    .map(stop -> History.mirroredTo(Math.min(stop.endOffset(), log.endOffset())))
+                                    .orElse(History.NONE));
+        });
+    }
+
+    private LogComparer.Pair pair(History history, long sharedOffset) {
+        boolean compacted = target.compacted() || context.mirror().compacted(id.topic());
+        return new LogComparer.Pair(
+                id,
+                target.topicId(),
+                new Rules(
+                        history.producerId(),
+                        sharedOffset,
+                        false,
+                        compacted ? sharedOffset : 0,
+                        history.known().compaction()));
+    }
+
+    CompletableFuture<Survey> survey() {
+        return history().thenCompose(history -> {
+            long floor = Math.max(log.startOffset(), context.log(id).view().startOffset());
+            return history.equals(History.NONE) ? unrelated(floor) : related(history, floor);
+        });
+    }
+
+    private CompletableFuture<Survey> related(History history, long floor) {
+        long shared = history.known().confirmedOffset();
+        LogComparer.Pair pair = pair(history, shared);
+        LogComparer comparer = context.comparer();
+        long from = Math.max(shared, log.startOffset());
+        boolean pushed = history.producerId() != Rules.NO_PRODUCER;
+        return (pushed ? comparer.range(pair, from, log.endOffset()) : comparer.lookBack(pair, from, log.endOffset()))
+                .thenCompose(tail -> {
+                    if (tail.difference() != null) {
+                        return result(history, tail.difference());
+                    }
+                    // Records from after the stop can only have reached the old source in an export, which has replaced
+                    // its batches.
+                    return tail.equal() > 0 && !pushed
+                            ? unrelated(floor)
+                            : comparer.lookBack(pair, floor, shared)
+                                    .thenCompose(before -> result(history, before.difference()));
+                });
+    }
+
+    /** The target may hold an export. A handover compares all of it. */
+    private CompletableFuture<Survey> unrelated(long floor) {
+        return context.comparer()
+                .lookBack(pair(History.NONE, log.endOffset()), floor, log.endOffset())
+                .thenCompose(last -> {
+                    boolean unproven = last.equal() == 0
+                            && !log.isEmpty()
+                            && (last.targetRecords() > 0 || floor > log.startOffset());
+                    return result(
+                            History.NONE,
+                            last.difference() == null && unproven
+                                    ? StatusCode.PUSH_DIFFERS.of(
+                                            log.startOffset(), "none of its records is on this cluster")
+                                    : last.difference());
+                });
+    }
+
+    private CompletableFuture<Survey> result(History history, Notice difference) {
+        return context.read(id, local -> {
+            PushProgress start = start(history.known(), local);
+            Notice tail = difference == null && log.endOffset() > local.lastStableOffset()
+                    ? TargetCheck.longer(log, local)
+                    : difference;
+            Notice obstacle = tail != null
+                    ? StatusCode.PUSH_TAIL.of(id.partition()).with("detail", tail.cause())
+                    : TargetCheck.obstacle(id, log, local, start).orElse(null);
+            return new Survey(
+                    start,
+                    obstacle == null ? CostEstimate.of(local, start.origin()) : PushCost.NONE,
+                    obstacle,
+                    log.startOffset() > local.view().startOffset());
+        });
+    }
+
+    private PushProgress start(PushProgress known, LeaderLog local) {
+        long leading = local.view().startOffset() - log.endOffset();
+        boolean fills = log.isEmpty() && leading > (target.canFill() ? 0 : MARKED_START_MAX);
+        PushProgress.Origin origin = new PushProgress.Origin(
+                known.origin().commonOffset(),
+                log.endOffset(),
+                fills ? local.view().startOffset() : known.origin().fillOffset());
+        PushProgress.Compaction compaction =
+                log.isEmpty() ? new PushProgress.Compaction(Long.MAX_VALUE, 0) : known.compaction();
+        return new PushProgress(
+                origin, compaction, known.verifiedOffset(), log.endOffset(), 0, PushProgress.NO_OWNER, null);
+    }
+
+    /** History that this cluster has deleted gets files of its own, because an operator would not produce it again. */
+    CompletableFuture<SalvageStep> salvage(long from) {
+        return history().thenCompose(history -> {
+            long shared = history.known().confirmedOffset();
+            long historyEnd = Math.min(shared, context.log(id).view().startOffset());
+            AtomicLong records = new AtomicLong();
+            CompletableFuture<Result> step = context.comparer()
+                    .step(
+                            pair(history, shared),
+                            from,
+                            from < historyEnd ? historyEnd : log.endOffset(),
+                            LogComparer.FETCH_BYTES,
+                            batches -> {
+                                batches.forEach(batch -> records.addAndGet(BatchHeader.recordCount(batch.bytes(), 0)));
+                                return batches.isEmpty()
+                                        ? completedFuture(null)
+                                        : keep(
+                                                batches,
+                                                from < historyEnd
+                                                        ? "records below this cluster's log start offset"
+                                                        : "records that this cluster does not have at these offsets");
+                            });
+            return step.thenApply(result -> new SalvageStep(result.nextOffset(), records.get()));
+        });
+    }
+
+    /** On a reader thread. */
+    private CompletionStage<?> keep(List<BatchView> batches, String what) {
+        ByteBuffer bytes = ByteBuffer.allocate(
+                batches.stream().mapToInt(BatchView::sizeInBytes).sum());
+        batches.forEach(batch -> bytes.put(PlainBatches.committed(batch)));
+        long first = batches.get(0).baseOffset();
+        long last = batches.get(batches.size() - 1).lastOffset();
+        return context.mirror().local().keep(id, first, last + 1, bytes.flip()).thenCompose(file -> context.mirror()
+                .ledger()
+                .add(id.ledgerEntry(
+                        context.flow().loop().nowMs(),
+                        LedgerEntry.Kind.TARGET_SALVAGED,
+                        first,
+                        last,
+                        target.topicId().getLeastSignificantBits() ^ last,
+                        file.bytes(),
+                        "saved the target's " + what + ", before its topic is recreated",
+                        file)));
+    }
+}
