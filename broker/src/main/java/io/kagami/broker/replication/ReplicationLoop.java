@@ -264,11 +264,9 @@ public final class ReplicationLoop implements AutoCloseable {
                 || BrokerReports.mayConcern(replica.role().image(), cluster.nodeId());
     }
 
-    /** A single node has pending truncations only if it was recovered from a larger cluster. */
+    /** A single node has pending truncations only after a handover, or a recovery from a larger cluster. */
     private List<Replica> awaitingTruncation() {
-        if (cluster.image().incidents().recoveryIndex() == 0) {
-            return List.of();
-        }
+
         return reportable.stream()
                 .filter(replica -> replica.mode() != Partition.Mode.OFFLINE
                         && !replica.role().image().mirroring().pending().isEmpty())

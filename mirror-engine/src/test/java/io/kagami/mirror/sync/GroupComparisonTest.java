@@ -62,7 +62,8 @@ class GroupComparisonTest {
                         null,
                         null,
                         port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
-                        port(SyncedOffsets.class, "last", arguments -> OptionalLong.empty())),
+                        port(SyncedOffsets.class, "last", arguments -> OptionalLong.empty()),
+                        null),
                 null);
         PartitionLeaders leaders = new PartitionLeaders(mirror, null);
         return new ReceiptOffsets(new GroupComparison(mirror, leaders, new SyncedGroups(mirror))::compare, tasks::add);

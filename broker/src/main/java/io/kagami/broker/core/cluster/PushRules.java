@@ -62,7 +62,13 @@ public final class PushRules {
                     .filter(push -> push.stage() == Push.Stage.HANDED_OVER
                             && push.partitions().size() == r.prefixes().size())
                     .isPresent();
-            return current ? null : STALE;
+            if (!current) {
+                return STALE;
+            }
+            // An election in progress compares the log ends from before the truncation.
+            boolean led = state.topic(r.topicId()).orElseThrow().partitionImages().stream()
+                    .allMatch(partition -> partition.leader() != PartitionImage.NO_LEADER);
+            return led ? null : Refusal.of(Errors.LEADER_NOT_AVAILABLE, "a partition has no leader");
         }
         return null;
     }

@@ -163,7 +163,8 @@ final class CompactedReplicas implements AutoCloseable {
         ClusterImage before = image;
         image = new Image(Map.of(
                 "t",
-                new TopicImage("t", ID, 1, Map.of(), null, null, Uuid.ZERO_UUID, 0, Set.of(), List.of(partition))));
+                new TopicImage(
+                        "t", ID, 1, Map.of(), null, null, Uuid.ZERO_UUID, 0, Set.of(), List.of(partition), null)));
         Stream.of(nodes).filter(node -> node != null).forEach(node -> node.table()
                 .follow(before, image));
     }
