@@ -38,6 +38,22 @@ class BenchIT {
     }
 
     @Test
+    void everyPushRowIsMeasured() throws Exception {
+        Options options = options("--rows", "push", "--size", "32", "--link", "2", "--runs", "1");
+        assertThat(Bench.run(options, Catalogue.choose(options))).isEmpty();
+
+        Results results = Results.open(dir.resolve("results.jsonl"));
+        for (PushRow row : PushRow.ALL) {
+            assertThat(row.systems()).allSatisfy(system -> assertThat(results.spread(row.name(), system, "MB/s")
+                            .orElseThrow()
+                            .median())
+                    .isPositive());
+        }
+        assertThat(results.spread(PushRow.DISTANT.name(), Systems.KAGAMI, LinkRow.SHARE))
+                .isPresent();
+    }
+
+    @Test
     void aScriptedSourceIsMirroredAsARealOne() throws Exception {
         Options options = options("--record-size", "100");
         try (FakeSource source = FakeSource.start(100)) {

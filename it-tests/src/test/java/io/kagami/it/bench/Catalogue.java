@@ -22,6 +22,7 @@ final class Catalogue {
         rows.add(new CatchUpRow("none", 6, CatchUpRow.Variant.SASL_SSL));
         rows.add(new CatchUpRow("none", 6, CatchUpRow.Variant.TINY_BATCHES));
         rows.addAll(LinkRow.all());
+        rows.addAll(PushRow.ALL);
         rows.add(new VerifyRow());
         rows.add(new KillRow());
         rows.add(new LagRow(PACED_RATE));

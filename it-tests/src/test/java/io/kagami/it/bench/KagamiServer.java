@@ -222,6 +222,11 @@ final class KagamiServer implements AutoCloseable {
         spawn();
     }
 
+    /** Stops it and keeps its data for the next {@link #spawn}. */
+    void stop() {
+        child.close();
+    }
+
     /** Stops it and removes its data. */
     @Override
     public void close() throws IOException {

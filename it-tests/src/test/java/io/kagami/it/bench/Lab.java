@@ -25,8 +25,8 @@ final class Lab implements AutoCloseable {
     static final String KAFKA_VERSION = "4.3.1";
     static final String KAFKA_HEAP = "1g";
     private static final int FOLLOWER_NODE = 2;
-    private static final int SOURCE_BATCH_BYTES = 90_000;
-    private static final int LINGER_MS = 1_000;
+    static final int SOURCE_BATCH_BYTES = 90_000;
+    static final int LINGER_MS = 1_000;
     private static final String FETCH_BYTES = "10485760";
     /** Three partitions of one fetcher, each with as much as it may ask for. */
     private static final String RESPONSE_BYTES = "31457280";
@@ -44,6 +44,7 @@ final class Lab implements AutoCloseable {
     private ForkedKafka.Listener distant;
     private int relayPort;
     private Pair pair;
+    private PushOrigin origin;
 
     Lab(Options options) {
         this.options = options;
@@ -226,6 +227,14 @@ final class Lab implements AutoCloseable {
         return pair;
     }
 
+    /** The Kagami that the push rows copy from. It runs only during their measurements. */
+    PushOrigin origin() throws IOException {
+        if (origin == null) {
+            origin = new PushOrigin(dir("origin"), options);
+        }
+        return origin;
+    }
+
     /** Nothing of the lab runs. */
     void quiet() throws IOException {
         closeSource();
@@ -253,6 +262,9 @@ final class Lab implements AutoCloseable {
     @Override
     public void close() throws IOException {
         quiet();
+        if (origin != null) {
+            origin.close();
+        }
     }
 
     /** True at the first call for a row. */

@@ -56,6 +56,24 @@ class RelayTest {
     }
 
     @Test
+    void requestsAreLimitedToo() throws Exception {
+        byte[] content = new byte[1_000_000];
+        try (ServerSocket target = new ServerSocket(0, 2, LOOPBACK);
+                Relay relay = new Relay(port, target.getLocalPort(), new Link(2, 5));
+                Socket client = connect();
+                Socket server = target.accept()) {
+            FutureTask<byte[]> received =
+                    new FutureTask<>(() -> server.getInputStream().readNBytes(content.length));
+            new Thread(received).start();
+            long began = System.nanoTime();
+            client.getOutputStream().write(content);
+            assertThat(received.get()).isEqualTo(content);
+            assertThat(Wait.secondsSince(began)).isGreaterThanOrEqualTo(0.2);
+            assertThat(relay.requestBytes()).isEqualTo(content.length);
+        }
+    }
+
+    @Test
     void anUnreachableTargetIsReported() throws IOException {
         Relay relay = new Relay(port, Ports.free(), Link.NEAR);
         try (Socket client = connect()) {

@@ -107,6 +107,8 @@ final class Targets {
                 ZSTD_6,
                 SASL_SSL,
                 TINY,
+                PushRow.LOCAL.name(),
+                PushRow.DISTANT.name(),
                 VerifyRow.NAME,
                 PRODUCE_16,
                 PRODUCE_128,
@@ -140,6 +142,7 @@ final class Targets {
         mirroring(all);
         longCopies(all);
         longLinks(all);
+        pushes(all);
         brokers(all);
         cluster(all);
         largeCluster(all);
@@ -231,6 +234,16 @@ final class Targets {
                 all.add(plain(row + " caught-up lag p99", Side.AT_MOST, 3000, aim, " ms", row, LagProbe.P99));
             }
             all.add(plain(row + " peak RSS", Side.AT_MOST, 384, 256, " MiB", row, "peak RSS MiB"));
+        }
+    }
+
+    private static void pushes(List<Target> all) {
+        String local = PushRow.LOCAL.name();
+        all.add(times(local + " MB/s against mm2", Side.AT_LEAST, 2, 5, local, "MB/s", Systems.MM2));
+        String distant = PushRow.DISTANT.name();
+        all.add(plain(distant + " share of the link", Side.AT_LEAST, 70, 70, " %", distant, LinkRow.SHARE));
+        for (PushRow row : PushRow.ALL) {
+            all.add(plain(row.name() + " peak RSS", Side.AT_MOST, 384, 384, " MiB", row.name(), "peak RSS MiB"));
         }
     }
 

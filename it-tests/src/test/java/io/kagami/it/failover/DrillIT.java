@@ -9,6 +9,7 @@ import io.kagami.it.support.MirroringCluster;
 import io.kagami.it.support.Reading;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
+import io.kagami.it.support.StreamsApp;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;

@@ -10,6 +10,7 @@ import io.kagami.it.support.RawKafka;
 import io.kagami.it.support.Reading;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
+import io.kagami.it.support.StreamsApp;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;

@@ -8,7 +8,10 @@ import io.kagami.cli.demo.ForkedKafka.Listener;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.Ports;
+import io.kagami.it.support.RawKafka;
 import io.kagami.it.support.TestDirs;
+import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -19,6 +22,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import javax.management.MBeanServerConnection;
 import javax.management.ObjectName;
 import javax.management.remote.JMXConnector;
@@ -35,12 +39,16 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.requests.DescribeAclsRequest;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
 /**
- * One Apache Kafka broker with secured listeners and, from version 3, an authorizer. Tests administer, fill and compare it through a
+ * Apache Kafka, by default one broker, with secured listeners and, from version 3, an authorizer. Tests administer, fill and compare it through a
  * PLAINTEXT listener as a super user. Mirrors are given only the secured addresses.
  */
 public final class SecuredKafka implements AutoCloseable {
@@ -54,6 +62,7 @@ public final class SecuredKafka implements AutoCloseable {
     private final CertificateAuthority ca;
     private final Map<String, Listener> listeners = new LinkedHashMap<>();
     private final Map<String, String> props = new HashMap<>();
+    private int brokers = 1;
     private ForkedKafka kafka;
     private Admin admin;
 
@@ -100,12 +109,33 @@ public final class SecuredKafka implements AutoCloseable {
         options.add("-Djava.rmi.server.hostname=127.0.0.1");
         kafka = ForkedKafka.start(new ForkedKafka.Options(
                 version,
-                1,
+                brokers,
                 dir,
                 props,
                 "512m",
                 new ForkedKafka.Extensions(List.copyOf(listeners.values()), options, jars)));
         admin = Fill.admin(plaintext());
+    }
+
+    /** Starts several brokers. Only the first is created with the secured listeners; the others get them in a rolling restart. */
+    public void startCluster(int count) throws IOException {
+        brokers = count;
+        start();
+        for (int node = 2; node <= count; node++) {
+            Path file = dir.resolve("node" + node + ".properties");
+            String config = Files.readString(file);
+            for (Listener listener : listeners.values()) {
+                int port = Ports.free();
+                config = config.replaceFirst("(?m)^listeners=.*", "$0," + listener.name() + "://127.0.0.1:" + port)
+                        .replaceFirst("(?m)^advertised.listeners=.*", "$0," + listener.name() + "://localhost:" + port)
+                        .replaceFirst(
+                                "(?m)^listener.security.protocol.map=.*",
+                                "$0," + listener.name() + ":" + listener.securityProtocol());
+            }
+            kafka.stop(node);
+            Files.writeString(file, config);
+            kafka.resume(node);
+        }
     }
 
     public ForkedKafka process() {
@@ -183,13 +213,21 @@ public final class SecuredKafka implements AutoCloseable {
         awaitMetadata();
     }
 
-    /** Waits until the broker has applied all committed changes. It applies them in order, so a marker ACL proves that. */
+    /** Waits until each broker has applied all committed changes. It applies them in order, so a marker ACL proves that. */
     public void awaitMetadata() {
         AclBinding marker = acl("marker", UUID.randomUUID().toString(), AclOperation.DESCRIBE);
         Fill.get(admin.createAcls(List.of(marker)).all());
-        Eventually.within(PROPAGATION)
-                .until(() -> !Fill.get(admin.describeAcls(marker.toFilter()).values())
-                        .isEmpty());
+        DescribeAclsRequestData request =
+                new DescribeAclsRequest.Builder(marker.toFilter()).build().data();
+        try (RawKafka raw = new RawKafka(plaintext())) {
+            for (String broker : plaintext().split(",", -1)) {
+                Eventually.within(PROPAGATION)
+                        .until(
+                                () -> (DescribeAclsResponseData)
+                                        raw.send(RawKafka.address(broker), ApiKeys.DESCRIBE_ACLS, (short) 2, request),
+                                response -> !response.resources().isEmpty());
+            }
+        }
     }
 
     /** Replaces the PKCS12 key store of a running listener. */
@@ -237,7 +275,7 @@ public final class SecuredKafka implements AutoCloseable {
     public void close() {
         if (kafka != null) {
             admin.close(Duration.ZERO);
-            kafka.kill(1);
+            IntStream.rangeClosed(1, brokers).forEach(kafka::kill);
             kafka.close();
         }
     }

@@ -1,11 +1,6 @@
-package io.kagami.it.failover;
+package io.kagami.it.support;
 
 import io.kagami.cli.demo.KafkaJars;
-import io.kagami.it.support.Announce;
-import io.kagami.it.support.Eventually;
-import io.kagami.it.support.Fill;
-import io.kagami.it.support.Reading;
-import io.kagami.it.support.TestDirs;
 import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
@@ -27,7 +22,7 @@ import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 
 /** An application with Kafka Streams 4.4.0 and exactly_once_v2 in a process of its own: {@code streams/Totals.java} of the resources. */
-final class StreamsApp implements AutoCloseable {
+public final class StreamsApp implements AutoCloseable {
     private static final int STOP_SECONDS = 60;
 
     private final Process process;
@@ -41,7 +36,7 @@ final class StreamsApp implements AutoCloseable {
     }
 
     /** Starts it with no state but what the cluster has. */
-    static StreamsApp start(String bootstrap, String name) {
+    public static StreamsApp start(String bootstrap, String name) {
         try {
             Path dir = TestDirs.fresh("streams-" + name);
             Path log = dir.resolve("streams.log");
@@ -75,7 +70,7 @@ final class StreamsApp implements AutoCloseable {
     }
 
     /** Adds the amounts to {@code sums}. */
-    static void sell(KafkaProducer<byte[], byte[]> producer, int sales, Map<String, Long> sums) {
+    public static void sell(KafkaProducer<byte[], byte[]> producer, int sales, Map<String, Long> sums) {
         for (int i = 1; i <= sales; i++) {
             String shop = "shop-" + i % 5;
             producer.send(new ProducerRecord<>("sales", i % 2, null, Fill.bytes(shop + ":" + i)));
@@ -84,7 +79,7 @@ final class StreamsApp implements AutoCloseable {
         producer.flush();
     }
 
-    void awaitTotals(Map<String, Long> sums) {
+    public void awaitTotals(Map<String, Long> sums) {
         Map<String, Long> seen = new HashMap<>();
         try (KafkaConsumer<byte[], byte[]> consumer =
                 Reading.consumer(bootstrap, Map.of(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed"))) {
@@ -100,7 +95,7 @@ final class StreamsApp implements AutoCloseable {
         }
     }
 
-    static List<String> totals(String bootstrap) {
+    public static List<String> totals(String bootstrap) {
         List<String> totals = new ArrayList<>();
         for (String line : Reading.all(bootstrap, "totals", "read_committed")) {
             if (line.contains("shop-")) {
