@@ -143,7 +143,7 @@ class DisasterIT {
 
     /** A line of the disaster recovery guide, run as it is there but for the names in pairs that follow. */
     private static Cli.Result step(String line, KagamiProcess at, String... real) {
-        assertThat(Stream.of("docs/mirror/failover-runbook.md", "docs/mirror/failback.md")
+        assertThat(Stream.of("docs/mirror/failover-runbook.md", "docs/mirror/failback-to-kagami.md")
                         .flatMap(page -> new Guide(page).commands().stream()))
                 .as("the disaster recovery guide")
                 .contains(line);
