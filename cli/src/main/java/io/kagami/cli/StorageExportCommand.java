@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.kafka.common.internals.Topic;
 import picocli.CommandLine.Command;
@@ -120,12 +121,16 @@ final class StorageExportCommand implements Callable<Integer> {
             Wire wire, ClusterMetadata.Topic topic, Map<String, String> configs, ExportDirectory output)
             throws IOException {
         LivePanel panel = new LivePanel(screen);
+        Consumer<String> warn = text -> {
+            panel.erase();
+            screen.err().println(TerminalText.escape(text));
+        };
         List<PartitionExport.Result> results = new ArrayList<>();
         try {
             for (PartitionInfo partition : topic.partitions()) {
                 String step = "Exporting " + topic.name() + ", partition " + (results.size() + 1) + " of "
                         + topic.partitions().size() + ": ";
-                results.add(new PartitionExport(wire, topic, partition, configs)
+                results.add(new PartitionExport(wire, topic, partition, configs, warn)
                         .writeTo(output, bytes -> panel.draw(List.of(step + Numbers.bytes(bytes)))));
             }
         } finally {

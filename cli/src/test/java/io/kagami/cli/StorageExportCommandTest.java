@@ -144,7 +144,9 @@ class StorageExportCommandTest {
         log.onFetch.add(data -> log.leader = 2);
         log.onFetch.add(data -> data.setErrorCode(Errors.NOT_LEADER_OR_FOLLOWER.code()));
         log.onFetch.add(data -> data.setRecords(null));
+        log.onFetch.add(data -> data.setErrorCode(Errors.FENCED_LEADER_EPOCH.code()));
         assertThat(exportedSegments()).containsExactly("0: 0 1 2 3 4 5");
+        assertThat(shell.err()).hasLineCount(1).contains("t-0", Errors.FENCED_LEADER_EPOCH.name());
     }
 
     @Test

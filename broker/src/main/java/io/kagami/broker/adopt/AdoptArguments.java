@@ -26,7 +26,8 @@ record AdoptArguments(List<Path> directories, Path config, Path oldConfig, Path 
                         .auxiliaryTypes(Path.class)
                         .build());
         if (args.length == 0 || !args[0].equals("adopt")) {
-            throw new IllegalArgumentException("expected the subcommand 'adopt', 'add-scram' or 'recover'");
+            throw new IllegalArgumentException(
+                    "expected the subcommand 'adopt', 'add-scram', 'export', 'free' or 'recover'");
         }
         ParseResult parsed = CommandSyntax.parse(adopt, Arrays.copyOfRange(args, 1, args.length));
         List<Path> directories = parsed.matchedPositionalValue(0, List.of());

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.errors.RetriableException;
@@ -32,13 +33,16 @@ final class LeaderReader {
     private static final long LATEST = -1;
     private static final int FETCH_BYTES = 4 << 20;
     private static final int BACKOFF_MS = 250;
+    private static final int SILENT_RETRIES = 3;
     private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(2);
 
     private final Wire wire;
     private final ClusterMetadata.Topic topic;
+    private final Consumer<String> onWait;
     private PartitionInfo partition;
 
-    LeaderReader(Wire wire, ClusterMetadata.Topic topic, PartitionInfo partition) {
+    LeaderReader(Wire wire, ClusterMetadata.Topic topic, PartitionInfo partition, Consumer<String> onWait) {
+        this.onWait = onWait;
         this.wire = wire;
         this.topic = topic;
         this.partition = partition;
@@ -142,9 +146,9 @@ final class LeaderReader {
 
     private <T> T retry(Supplier<T> request) {
         long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
-        for (boolean first = true; ; first = false) {
+        for (int retries = 0; ; retries++) {
             try {
-                if (!first) {
+                if (retries > 0) {
                     refreshLeader();
                 }
                 if (partition.leader() < 0) {
@@ -157,8 +161,12 @@ final class LeaderReader {
                         || Thread.currentThread().isInterrupted()) {
                     throw e;
                 }
+                if (retries == SILENT_RETRIES) {
+                    onWait.accept("Waiting up to " + RETRY_TIMEOUT.toSeconds() + " s for " + topic.name() + "-"
+                            + partition.partition() + ": " + e.getMessage());
+                }
             }
-            if (!first) {
+            if (retries > 0) {
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(BACKOFF_MS));
             }
         }

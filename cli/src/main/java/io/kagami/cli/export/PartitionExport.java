@@ -19,6 +19,7 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
@@ -41,13 +42,18 @@ public final class PartitionExport {
 
     public record Result(int partition, long startOffset, long endOffset, long records, long bytes) {}
 
+    /** @param onWait receives a message when a request keeps failing */
     public PartitionExport(
-            Wire wire, ClusterMetadata.Topic topic, PartitionInfo partition, Map<String, String> configs) {
+            Wire wire,
+            ClusterMetadata.Topic topic,
+            PartitionInfo partition,
+            Map<String, String> configs,
+            Consumer<String> onWait) {
         String configured = configs.get("segment.bytes");
         this.segmentBytes =
                 configured == null ? SEGMENT_BYTES_MAX : Math.min(SEGMENT_BYTES_MAX, Long.parseLong(configured));
         this.id = new TopicPartition(topic.name(), partition.partition());
-        this.leader = new LeaderReader(wire, topic, partition);
+        this.leader = new LeaderReader(wire, topic, partition, onWait);
     }
 
     /** @param progress receives the bytes written so far */
