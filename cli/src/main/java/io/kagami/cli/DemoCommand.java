@@ -30,6 +30,7 @@ import picocli.CommandLine.Spec;
         footer = {
             "  kagami demo --once",
             "  kagami demo --nodes 3",
+            "  kagami demo --round-trip",
             "  kagami demo --source kafka1:9093 --command-config client.properties"
         })
 final class DemoCommand implements Callable<Integer> {
@@ -53,6 +54,12 @@ final class DemoCommand implements Callable<Integer> {
             description = "Kagami nodes: 1 (default) or 3. With 3 and without --source, the demo then kills a node and "
                     + "the source, fails over, and continues a consumer group.")
     private int nodes = 1;
+
+    @Option(
+            names = "--round-trip",
+            description =
+                    "After the comparison, drain to Kagami, produce there, and return to Kafka at identical offsets. No node is killed.")
+    private boolean roundTrip;
 
     @Option(names = "--once", description = "Exit after the comparison, with code 0 if all partitions are identical.")
     private boolean once;
@@ -91,7 +98,8 @@ final class DemoCommand implements Callable<Integer> {
         Path data = directory();
         String command = System.getProperty("kagami.command", "kagami");
         Demo demo = new Demo(
-                new Demo.Plan(source, commandConfig, security, data, Path.of(home), command, nodes, !once), screen);
+                new Demo.Plan(source, commandConfig, security, data, Path.of(home), command, nodes, roundTrip, !once),
+                screen);
         Ending ending = new Ending(demo, data);
         Runtime.getRuntime().addShutdownHook(new Thread(ending::onSignal, "end-demo"));
         try {
@@ -133,6 +141,10 @@ final class DemoCommand implements Callable<Integer> {
                 throw new ParameterException(spec.commandLine(), "--command-config requires --source HOST:PORT");
             }
             return;
+        }
+        if (roundTrip) {
+            throw new ParameterException(
+                    spec.commandLine(), "--round-trip writes to Kafka, so it cannot be used with --source");
         }
         try {
             Demo.checkAddress(source);

@@ -173,4 +173,9 @@ class PushCommandsTest {
         assertThat(rows())
                 .containsExactly("HANDED-OVER MIRROR TOPIC PARTITION END-OFFSET", "1970-01-01T00:00:00Z m t 0 12");
     }
+
+    @Test
+    void theDemoNeverPushesToTheUsersCluster() {
+        assertThat(shell.run("demo", "--round-trip", "--source", "127.0.0.1:1")).isEqualTo(2);
+    }
 }

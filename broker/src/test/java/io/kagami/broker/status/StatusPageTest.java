@@ -12,6 +12,7 @@ import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
 import io.netty.handler.codec.http.FullHttpResponse;
 import java.io.IOException;
@@ -243,5 +244,17 @@ class StatusPageTest {
         cluster = ClusterStatus.notReady(1, "recovering the logs");
         mirrors = Map.of();
         assertThat(fresh()).contains("not ready: recovering the logs").doesNotContain("No mirrors");
+    }
+
+    @Test
+    void pushedTopicsHaveTheirOwnTableAndRemedies() {
+        description = CompletableFuture.completedFuture(mirror(Described.CONNECTED)
+                .withPushes(
+                        List.of(topic(MARKUP, "PUSHING:1234"), failed("b", StatusCode.PUSH_FOREIGN_WRITE.of(7, 12)))));
+
+        assertThat(fresh())
+                .containsSubsequence(
+                        Remedy.RECREATE_TARGET.command("prod", "b"), "id=\"pushes-prod\"", ESCAPED, "PUSHING", "1,234")
+                .doesNotContain(MARKUP, "id=\"topics-prod\"");
     }
 }

@@ -61,6 +61,7 @@ public final class Demo implements AutoCloseable {
      * @param home the distribution that the server is started from
      * @param command how the user called this program, for the commands to try next
      * @param nodes of the destination
+     * @param roundTrip whether the topics then move to Kagami and back
      * @param stays whether both stay up after the check, so that there is something to try
      */
     public record Plan(
@@ -71,6 +72,7 @@ public final class Demo implements AutoCloseable {
             Path home,
             String command,
             int nodes,
+            boolean roundTrip,
             boolean stays) {}
 
     private final Plan plan;
@@ -87,7 +89,7 @@ public final class Demo implements AutoCloseable {
         this.steps = new Steps(screen);
     }
 
-    /** Runs everything up to the table and, on a cluster with the demo's own source, the failover. True when all partitions are identical. */
+    /** Runs everything up to the table, and then the round trip or the failover, if the plan has one. True when all partitions are identical. */
     public boolean run() {
         steps.print("");
         steps.print(screen.bold("Kagami") + " mirrors a Kafka cluster: same topics, same offsets, same bytes.");
@@ -114,7 +116,9 @@ public final class Demo implements AutoCloseable {
                                     + steps.elapsed() + "."
                             : screen.red("The destination differs from the source.") + " Total time: " + steps.elapsed()
                                     + ".");
-            if (identical && plan.nodes() > 1 && plan.source() == null) {
+            if (identical && plan.roundTrip()) {
+                roundTrip(source);
+            } else if (identical && plan.nodes() > 1 && plan.source() == null) {
                 failOver(source);
             }
             if (plan.stays()) {
@@ -194,7 +198,7 @@ public final class Demo implements AutoCloseable {
             run.start(source, plan.security());
             int partitions = partitions(source, topics);
             try {
-                run.untilCaughtUp(topics.size(), partitions);
+                run.untilCaughtUp(topics.size(), partitions, () -> true);
             } catch (Refused | DemoFailed e) {
                 throw new DemoFailed(e.getMessage() + "\n" + kagami.logTails(), e);
             }
@@ -276,6 +280,39 @@ public final class Demo implements AutoCloseable {
         problems.stream().limit(20).forEach(problem -> steps.print("  " + screen.red(FindingLines.line(problem))));
     }
 
+    private void roundTrip(String source) {
+        steps.print("");
+        try (Wire from = connect(source);
+                Wire to = connect(kagami.bootstrap())) {
+            new RoundTrip(from, to, MIRROR, screen, steps).run();
+            export();
+        } catch (Refused | DemoFailed e) {
+            throw new DemoFailed(e.getMessage() + "\n" + kagami.logTails(), e);
+        }
+        steps.print("");
+        steps.print("The topics are back on Apache Kafka at identical offsets. Total time: " + steps.elapsed() + ".");
+    }
+
+    private void export() {
+        steps.begin("Exporting topic payments as Kafka log files");
+        Path output = plan.dir().resolve("kagami").resolve("export");
+        List<String> command = List.of(
+                plan.home().resolve("bin").resolve("kagami").toString(),
+                "storage",
+                "export",
+                output.toString(),
+                "--topics",
+                "payments",
+                "--bootstrap-server",
+                kagami.bootstrap());
+        try (ChildJvm export = ChildJvm.start("The export", command, output.resolveSibling("export.log"))) {
+            if (export.exitCode(REQUEST_TIMEOUT.toMillis()) != 0) {
+                throw new DemoFailed("The export failed:\n" + ChildJvm.tail(export.log(), 20));
+            }
+        }
+        steps.done("Exported payments as Kafka log files, the alternative to a costly push");
+    }
+
     private void failOver(String source) {
         steps.print("");
         try (Wire from = connect(source);
@@ -307,6 +344,9 @@ public final class Demo implements AutoCloseable {
     }
 
     private void whatNextWhileMirroring(String source, String at) {
+        if (plan.roundTrip()) {
+            steps.print("  " + plan.command() + " mirrors receipt " + MIRROR + at);
+        }
         steps.print("  " + plan.command() + " mirrors describe --watch" + at);
         steps.print("  " + plan.command() + " topics --describe" + at);
         steps.print("  " + plan.command() + " groups --describe --bootstrap-server " + source

@@ -16,6 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Creates the demo's mirror, starts it and follows it until it has caught up. */
@@ -80,7 +82,8 @@ final class MirrorRun {
         return progress.bytes();
     }
 
-    void untilCaughtUp(int topics, int partitions) {
+    /** @param confirmed is tested whenever the lag is 0 */
+    void untilCaughtUp(int topics, int partitions, BooleanSupplier confirmed) {
         long movedMs = steps.nowMs();
         long printedMs = steps.nowMs();
         String last = "";
@@ -94,7 +97,9 @@ final class MirrorRun {
                 printedMs = now;
             }
             requireNoFailure(described);
-            if (progress.partitions() >= partitions && (topics == 0 || progress.lag() == 0)) {
+            if (progress.partitions() >= partitions
+                    && (topics == 0 || progress.lag() == 0)
+                    && confirmed.getAsBoolean()) {
                 return;
             }
             String where = progress.partitions() + "/" + progress.lag() + "/" + progress.bytes();
@@ -121,13 +126,14 @@ final class MirrorRun {
 
     private static void requireNoFailure(List<MirrorDescription> described) {
         for (MirrorDescription mirror : described) {
-            mirror.topics().forEach(topic -> topic.partitions().stream()
-                    .filter(p -> p.state().equals("FAILED") && p.retryAttempt() < 0)
-                    .findFirst()
-                    .ifPresent(p -> {
-                        throw new Refused(
-                                "Mirroring of " + topic.topic() + "-" + p.partition() + " failed: " + p.errorMessage());
-                    }));
+            Stream.concat(mirror.topics().stream(), mirror.pushes().stream())
+                    .forEach(topic -> topic.partitions().stream()
+                            .filter(p -> p.state().equals("FAILED") && p.retryAttempt() < 0)
+                            .findFirst()
+                            .ifPresent(p -> {
+                                throw new Refused("Partition " + topic.topic() + "-" + p.partition() + " failed: "
+                                        + p.errorMessage());
+                            }));
         }
     }
 

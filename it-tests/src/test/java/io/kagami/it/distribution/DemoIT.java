@@ -64,6 +64,27 @@ class DemoIT {
                         "continued at offset 10,300");
     }
 
+    @Test
+    @FullTier
+    void theRoundTripEndsOnKafkaAtIdenticalOffsets() {
+        Cli.Result result = Cli.run(
+                Checkout.distribution().resolve("bin/kagami").toString(),
+                List.of("demo", "--once", "--round-trip"),
+                Map.of(),
+                2 * TIMEOUT_SECONDS);
+        Announce.say(result.out());
+        assertIdentical(result);
+        assertThat(result.out())
+                .containsSubsequence(
+                        "Drained 6 topics",
+                        "Pushed 7 topics",
+                        "committed offset 10,751",
+                        "Handed over 7 topics",
+                        "continued at offset 10,751",
+                        "mirrored 500 new records",
+                        "Exported payments");
+    }
+
     private static void assertIdentical(Cli.Result result) {
         assertThat(result.exitCode()).as("%s", result).isZero();
         List<String> table = result.out()

@@ -82,6 +82,9 @@ class PrometheusIT {
         cluster.node(1).createMirror("m", source.bootstrap());
         cluster.command(2, PrivateApi.START_MIRROR_TOPICS, "m", "orders,gap,doomed");
         List.of("orders", "gap", "doomed").forEach(topic -> cluster.awaitState(3, "m", topic, "MIRRORING"));
+        Fill.create(cluster.bootstrap(), List.of(new NewTopic("pushed", 1, (short) 3)));
+        Fill.one(cluster.bootstrap(), "pushed");
+        cluster.command(2, PrivateApi.PUSH_MIRROR_TOPICS, "m", "pushed");
         commitOnEveryNode();
         cluster.nodes().awaitInSync();
         prometheus = started(new PrometheusProcess(
@@ -227,6 +230,8 @@ class PrometheusIT {
     void aFailedPartitionFiresAnAlert() {
         Fill.get(sourceAdmin.deleteTopics(List.of("doomed")).all());
         awaitFiring("KagamiMirrorPartitionFailed: Mirror m has 1 FAILED partitions.");
+        Fill.one(source.bootstrap(), "pushed");
+        awaitFiring("KagamiPushFailed");
     }
 
     @Test
