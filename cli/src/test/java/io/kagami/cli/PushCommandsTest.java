@@ -99,7 +99,7 @@ class PushCommandsTest {
     void thePlanOfThousandsOfTopicsIsShortAndNamesEveryDeletion() {
         List<TopicResult> topics = new ArrayList<>();
         for (int i = 1; i <= 3005; i++) {
-            topics.add(TopicResult.of("t" + i, Errors.NONE, StatusCode.PUSH_BACKLOG.of(i, 1)));
+            topics.add(TopicResult.of("t" + i, Errors.NONE, StatusCode.PUSH_BACKLOG.of(i, "0.1")));
         }
         Notice recreates = StatusCode.PUSH_RECREATES.of("it has a tail");
         topics.add(TopicResult.of("last", Errors.NONE, recreates));
@@ -109,8 +109,8 @@ class PushCommandsTest {
         assertThat(rows()).hasSizeLessThan(10);
         assertThat(shell.out())
                 .containsSubsequence(
-                        "t3005: " + StatusCode.PUSH_BACKLOG.of(3005, 1).text(),
-                        StatusCode.PUSH_BACKLOG.of(3000 * 3001 / 2, 3000).text(),
+                        "t3005: " + StatusCode.PUSH_BACKLOG.of(3005, "0.1").text(),
+                        StatusCode.PUSH_BACKLOG.of(3000 * 3001 / 2, "300.0").text(),
                         "last: " + recreates.text());
     }
 

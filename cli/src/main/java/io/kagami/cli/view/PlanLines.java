@@ -4,6 +4,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -39,15 +40,15 @@ public final class PlanLines {
     /** The notices with the most offsets come first. */
     private static List<String> lines(Map<Notice, List<String>> topics, String prefix) {
         List<Notice> notices = topics.keySet().stream()
-                .sorted(Comparator.comparingLong(
-                        notice -> -number(notice.values().get("offsets"))))
+                .sorted(Comparator.comparing(notice ->
+                        number(notice, "offsets").orElse(BigDecimal.ZERO).negate()))
                 .toList();
+        // A summary of one notice would save no line.
+        int shown = notices.size() == LINES_PER_CODE + 1 ? notices.size() : LINES_PER_CODE;
         List<String> lines = new ArrayList<>();
-        notices.stream()
-                .limit(LINES_PER_CODE)
-                .forEach(notice -> lines.add(prefix + line(topics.get(notice), notice.text())));
-        if (notices.size() > LINES_PER_CODE) {
-            List<Notice> rest = notices.subList(LINES_PER_CODE, notices.size());
+        notices.stream().limit(shown).forEach(notice -> lines.add(prefix + line(topics.get(notice), notice.text())));
+        if (notices.size() > shown) {
+            List<Notice> rest = notices.subList(shown, notices.size());
             List<String> names = rest.stream()
                     .flatMap(notice -> topics.get(notice).stream())
                     .distinct()
@@ -73,18 +74,26 @@ public final class PlanLines {
             return Optional.empty();
         }
         for (String key : notices.get(0).values().keySet()) {
+            List<BigDecimal> parts = notices.stream()
+                    .flatMap(notice ->
+                            number(notice, key)
+                                    .map(BigDecimal.valueOf(topics.get(notice).size())::multiply)
+                                    .stream())
+                    .toList();
             total = total.with(
                     key,
-                    Numbers.plain(MirrorProgress.sum(notices.stream()
-                            .map(notice -> number(notice.values().get(key))
-                                    * topics.get(notice).size())
-                            .toList())));
+                    parts.size() < notices.size()
+                            ? Numbers.UNKNOWN
+                            : parts.stream()
+                                    .reduce(BigDecimal.ZERO, BigDecimal::add)
+                                    .toPlainString());
         }
         return Optional.of(total);
     }
 
-    /** -1 if the value is missing or not a whole number. */
-    private static long number(String value) {
-        return value != null && value.matches("\\d{1,18}") ? Long.parseLong(value) : -1;
+    private static Optional<BigDecimal> number(Notice notice, String key) {
+        return Optional.ofNullable(notice.values().get(key))
+                .filter(value -> value.matches("\\d+(\\.\\d+)?"))
+                .map(BigDecimal::new);
     }
 }
