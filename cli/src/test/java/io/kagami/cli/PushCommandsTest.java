@@ -30,7 +30,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The push and handover commands, and pushed topics in the other commands. */
 class PushCommandsTest {
-    private static final Notice FOREIGN = StatusCode.PUSH_FOREIGN_WRITE.of(7, 40);
+    private static final Notice FOREIGN = StatusCode.PUSH_FOREIGN_WRITE.of(40).with("producerId", 7);
 
     private final ShellRun shell = new ShellRun();
 

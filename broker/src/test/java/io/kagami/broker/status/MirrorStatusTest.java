@@ -94,7 +94,7 @@ class MirrorStatusTest {
 
     @Test
     void aFailedPushIsAnErrorButNoLossOfAFailover() {
-        Notice error = StatusCode.PUSH_FOREIGN_WRITE.of(7, 12);
+        Notice error = StatusCode.PUSH_FOREIGN_WRITE.of(12).with("producerId", 7);
         MirrorStatus status = MirrorStatus.of(
                 Described.mirror(Described.CONNECTED)
                         .withPushes(List.of(Described.topic("a", "PUSHING:9"), Described.failed("b", error))),

@@ -249,8 +249,9 @@ class StatusPageTest {
     @Test
     void pushedTopicsHaveTheirOwnTableAndRemedies() {
         description = CompletableFuture.completedFuture(mirror(Described.CONNECTED)
-                .withPushes(
-                        List.of(topic(MARKUP, "PUSHING:1234"), failed("b", StatusCode.PUSH_FOREIGN_WRITE.of(7, 12)))));
+                .withPushes(List.of(
+                        topic(MARKUP, "PUSHING:1234"),
+                        failed("b", StatusCode.PUSH_FOREIGN_WRITE.of(12).with("producerId", 7)))));
 
         assertThat(fresh())
                 .containsSubsequence(

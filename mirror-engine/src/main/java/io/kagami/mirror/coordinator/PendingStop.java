@@ -162,7 +162,9 @@ final class PendingStop {
         if (topic.isRecopying()
                 && statuses.of(topic.name()).stream()
                         .anyMatch(part -> part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))) {
-            return StatusCode.STOP_OF_RECOPY.of(topic.mirror());
+            return topic.permits().contains(Permit.COPY_BACK)
+                    ? StatusCode.STOP_OF_COPY_BACK.of()
+                    : StatusCode.STOP_OF_RECOPY.of(topic.mirror());
         }
         List<String> which = statuses.of(topic.name()).stream()
                 .filter(part -> part.state() == null || part.state().unsettled())

@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -21,7 +22,7 @@ import java.util.Optional;
 
 /**
  * Finishes the restore of each topic that the metadata marks: waits until it has caught up, resets its configs and group offsets, and removes the mark.
- * This outlasts the operation that began it. Used on the mirror's loop only.
+ * This outlasts the operation that began it. The copy after a handover ends likewise, without a reset. Used on the mirror's loop only.
  */
 final class Restores {
     static final long POLL_MS = 1_000;
@@ -66,7 +67,7 @@ final class Restores {
 
     private void poll() {
         List<LocalTopic> topics = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(LocalTopic::isRestoring)
+                .filter(topic -> topic.permits().stream().anyMatch(Permit::lastsUntilCaughtUp))
                 .toList();
         firstSeenMs.keySet().retainAll(new HashSet<>(topics));
         pending.keySet().retainAll(firstSeenMs.keySet());
@@ -81,10 +82,14 @@ final class Restores {
                 behind(topic, statuses).ifPresentOrElse(why -> pending.put(topic, why), () -> caughtUp.add(topic));
             }
             caughtUp.removeIf(topic -> !mirror.cluster().topic(topic.name()).equals(Optional.of(topic)));
+            List<String> restoring =
+                    names(caughtUp.stream().filter(LocalTopic::isRestoring).toList());
             if (caughtUp.isEmpty()) {
                 mirror.executor().after(leaders.pollMs(POLL_MS), this::poll);
+            } else if (restoring.isEmpty()) {
+                finish(caughtUp, Map.of());
             } else {
-                changes.undo(names(caughtUp), problems -> finish(caughtUp, problems));
+                changes.undo(restoring, problems -> finish(caughtUp, problems));
             }
         });
     }

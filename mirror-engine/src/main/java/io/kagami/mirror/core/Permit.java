@@ -22,8 +22,10 @@ public enum Permit {
     RECREATE("recreate"),
     /** End a push without a handover. */
     OFF("off"),
-    /** Marks a topic that is mirrored again after a handover, and copies the pushed records back. It is not a command option. */
+    /** Marks the desired state that a handover has set. It is not a command option. */
     HANDOVER("handover"),
+    /** Marks a topic from a handover until it has copied the pushed records back, also through a pause or a recover. It is not a command option. */
+    COPY_BACK("copy-back"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 
@@ -31,6 +33,11 @@ public enum Permit {
 
     Permit(String option) {
         this.option = option;
+    }
+
+    /** Whether it stays until the topic has caught up or is stopped. */
+    public boolean lastsUntilCaughtUp() {
+        return this == RESTORE || this == COPY_BACK;
     }
 
     /** As spelled on the command line and on the wire. */

@@ -2,9 +2,12 @@ package io.kagami.mirror.core;
 
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.Remedy;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -59,10 +62,21 @@ public record Push(
 
     /** The failure of the first partition that has one. */
     public Optional<Notice> failure() {
+        return failures().findFirst();
+    }
+
+    /** The first failure that a new topic on the target can repair, and a recover cannot. */
+    public Optional<Notice> divergence() {
+        return failures()
+                .filter(cause -> cause.is(StatusCode.PUSH_TOO_SPARSE)
+                        || cause.remedy().equals(Optional.of(Remedy.RECREATE_TARGET)))
+                .findFirst();
+    }
+
+    private Stream<Notice> failures() {
         return IntStream.range(0, partitions.size())
                 .filter(number -> partitions.get(number).failure() != null)
-                .mapToObj(number -> partitions.get(number).failure().with(Notice.SUBJECTS, "partition " + number))
-                .findFirst();
+                .mapToObj(number -> partitions.get(number).failure().with(Notice.SUBJECTS, "partition " + number));
     }
 
     public Push with(List<PushProgress> changed) {

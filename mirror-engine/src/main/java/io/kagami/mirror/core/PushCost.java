@@ -46,13 +46,14 @@ public record PushCost(long offsets, long bytes, long leading, long holes, long 
                 : Optional.empty();
     }
 
-    public List<Notice> notices() {
+    /** The one hole that a stop leaves in each partition is not worth a notice. */
+    public List<Notice> notices(int partitions) {
         List<Notice> notices = new ArrayList<>(List.of(StatusCode.PUSH_BACKLOG.of(offsets, rounded(bytes / 1e6))));
         if (leading > 0) {
             notices.add(StatusCode.PUSH_ADVANCES.of(
                     leading, rounded(leading / FILLERS_PER_SECOND), rounded(leading * FILLER_BYTES / 1e6)));
         }
-        if (holes > 0) {
+        if (holes > partitions) {
             double seconds = holes / MARKERS_PER_SECOND + holeRuns / MARKER_REQUESTS_PER_SECOND;
             notices.add(
                     StatusCode.PUSH_HOLES.of(holes, holeRuns, rounded(seconds), rounded(holes * MARKER_BYTES / 1e6)));

@@ -43,7 +43,7 @@ public interface LocalCluster {
         public boolean isRecopying() {
             return permits.contains(Permit.RECOPY)
                     || permits.contains(Permit.FROM_SCRATCH)
-                    || permits.contains(Permit.HANDOVER);
+                    || permits.contains(Permit.COPY_BACK);
         }
     }
 
@@ -132,7 +132,7 @@ public interface LocalCluster {
 
     CompletionStage<Void> setDesired(String mirror, Collection<String> topics, Desired desired, Set<Permit> permits);
 
-    /** Removes {@link Permit#RESTORE} from those of the topics that no later command has changed. */
+    /** Removes {@link Permit#RESTORE} and {@link Permit#COPY_BACK} from those of the topics that no later command has changed. */
     CompletionStage<Void> finishRestores(List<LocalTopic> topics);
 
     /** The mirror's running and recent operations. */

@@ -31,13 +31,19 @@ final class ChunkEncoder {
     /** Larger compressed batches are not worth compressing again. */
     private static final int RECOMPRESSED_BYTES_MAX = 128 << 10;
 
+    /** A partition with many holes is slow, and must not keep the window from the others. */
+    private static final int REQUESTS_MAX = 32;
+
     private static final int FILLER_RECORDS = 100_000;
 
     /** A null key, a null value and no headers. */
     private static final ByteBuffer EMPTY_RECORD = ByteBuffer.wrap(new byte[] {1, 1, 0});
 
-    /** @param slab the direct buffer that holds the batches, or null */
-    record Chunk(List<Write> writes, ByteBuffer slab) {
+    /**
+     * @param slab the direct buffer that holds the batches, or null
+     * @param partial whether it ends before the batches that were read
+     */
+    record Chunk(List<Write> writes, ByteBuffer slab, boolean partial) {
         long endOffset() {
             return writes.get(writes.size() - 1).endOffset();
         }
@@ -57,6 +63,8 @@ final class ChunkEncoder {
     /** The end of the writes, without the records in {@link #merged}. */
     private long offset;
 
+    private long requests;
+
     ChunkEncoder(Supplier<ByteBuffer> slabs) {
         this.slabs = slabs;
     }
@@ -69,14 +77,14 @@ final class ChunkEncoder {
             filler = merged.build(Codec.ZSTD);
         }
         slab = null;
-        return new Chunk(List.of(new Write(Write.Kind.FILLER, from, count, copy(filler))), null);
+        return new Chunk(List.of(new Write(Write.Kind.FILLER, from, count, copy(filler))), null, false);
     }
 
     /** @param from below the last stable offset */
     Chunk read(LeaderLog log, long from, int readBytes, int batchBytes) {
         if (from < log.view().startOffset()) {
             return new Chunk(
-                    List.of(Write.markers(Write.Kind.DELETED, from, log.view().startOffset())), null);
+                    List.of(Write.markers(Write.Kind.DELETED, from, log.view().startOffset())), null, false);
         }
         return encode(Batches.read(log, from, Long.MAX_VALUE, readBytes, this::input), from, batchBytes);
     }
@@ -84,6 +92,7 @@ final class ChunkEncoder {
     Chunk encode(Batches batches, long from, int batchBytes) {
         writes.clear();
         offset = from;
+        requests = 0;
         List<BatchView> visible = batches.all().stream()
                 .filter(Batches.Batch::visible)
                 .map(Batches.Batch::view)
@@ -91,7 +100,7 @@ final class ChunkEncoder {
         slab = sizeOf(visible) < SLAB_BYTES_MIN ? null : slabs.get().clear();
         try {
             int first = 0;
-            for (int end = 1; end <= visible.size(); end++) {
+            for (int end = 1; end <= visible.size() && requests < REQUESTS_MAX; end++) {
                 if (end == visible.size() || !continues(visible.get(end - 1), visible.get(end))) {
                     addRun(visible.subList(first, end), batchBytes);
                     first = end;
@@ -101,7 +110,7 @@ final class ChunkEncoder {
             throw new Halt(StatusCode.PUSH_UNREADABLE.of(offset, e.getMessage()));
         }
         skipTo(batches.nextOffset());
-        return new Chunk(List.copyOf(writes), slab);
+        return new Chunk(List.copyOf(writes), slab, offset < batches.nextOffset());
     }
 
     private ByteBuffer input(int size) {
@@ -129,8 +138,9 @@ final class ChunkEncoder {
                 : run.size() > PushWriter.IN_FLIGHT_MAX && sizeOf(run) / run.size() < RECOMPRESSED_BYTES_MAX;
         if (!merges && run.stream().allMatch(this::isPlain)) {
             for (BatchView batch : run) {
-                skipTo(batch.baseOffset());
-                add(batch.bytes());
+                if (skipTo(batch.baseOffset())) {
+                    add(batch.bytes());
+                }
             }
             return;
         }
@@ -141,7 +151,9 @@ final class ChunkEncoder {
                     ByteBuffer content = record.content();
                     if (record.offset() > offset + merged.count() || merged.sizeWith(content) > batchBytes) {
                         endBatch(codec);
-                        skipTo(record.offset());
+                        if (!skipTo(record.offset())) {
+                            return;
+                        }
                     }
                     merged.append(record.timestamp(), content);
                 }
@@ -170,13 +182,20 @@ final class ChunkEncoder {
         int count = BatchHeader.recordCount(batch, 0);
         writes.add(new Write(Write.Kind.RECORDS, offset, count, copy(batch)));
         offset += count;
+        requests++;
     }
 
-    private void skipTo(long next) {
-        if (next > offset) {
-            writes.add(Write.markers(Write.Kind.MARKERS, offset, next));
-            offset = next;
+    /** Fills the offsets below this one. Returns false if the chunk is full, after which nothing more is added. */
+    private boolean skipTo(long next) {
+        if (next > offset && requests < REQUESTS_MAX) {
+            Write markers = Write.markers(Write.Kind.MARKERS, offset, next);
+            requests += markers.requests();
+            if (requests <= REQUESTS_MAX || writes.isEmpty()) {
+                writes.add(markers);
+                offset = next;
+            }
         }
+        return requests < REQUESTS_MAX;
     }
 
     private ByteBuffer copy(ByteBuffer batch) {

@@ -62,6 +62,13 @@ final class LogComparer {
                                 .delay(Math.min(QUOTA_PAUSE_MAX_MS, fetched.throttleMs()))
                                 .thenApply(later -> Result.at(from));
                     }
+                    // The target's own retention may have deleted what was once mirrored from it.
+                    long expired = Math.min(
+                            Math.min(fetched.startOffset(), to),
+                            pair.rules().known().origin().commonOffset());
+                    if (expired > from) {
+                        return completedFuture(Result.at(expired));
+                    }
                     return completedFuture(fetched)
                             .thenComposeAsync(
                                     batches -> {

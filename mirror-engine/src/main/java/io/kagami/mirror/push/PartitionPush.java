@@ -161,13 +161,13 @@ final class PartitionPush {
         roundIndex = push.index();
         confirmed = Math.max(confirmed, store.stored().confirmedOffset());
         then(Flow.attempt(() -> {
-                    int leaderEpoch = context.log(id).leaderEpoch();
+                    PushWriter.Checked checked = PushWriter.Checked.of(context.log(id));
                     return check.read()
                             .thenCompose(log -> {
                                 seen = log;
                                 return check.compare(log, progress());
                             })
-                            .thenCompose(equal -> claim(leaderEpoch));
+                            .thenCompose(equal -> claim(checked));
                 })
                 .whenComplete((ended, cause) -> {
                     roundIndex = -1;
@@ -175,7 +175,7 @@ final class PartitionPush {
                 }));
     }
 
-    private CompletableFuture<Void> claim(int leaderEpoch) {
+    private CompletableFuture<Void> claim(PushWriter.Checked checked) {
         confirmed = seen.endOffset();
         lag.onMeasured();
         if (!mayWrite()) {
@@ -191,7 +191,7 @@ final class PartitionPush {
                         throw TargetCheck.notYet("the target's end offset is still moving");
                     }
                     retrying = null;
-                    writer = new PushWriter(context, this, log, claim, leaderEpoch);
+                    writer = new PushWriter(context, this, log, claim, checked);
                     loop.post(this::advance);
                     return writer.ended();
                 }));
@@ -229,7 +229,9 @@ final class PartitionPush {
             failure = cause;
             retrying = null;
             // A recover resumes the checks from here.
-            if (cause.values().containsKey("offset")) {
+            if (cause.is(StatusCode.PUSH_DIFFERS)
+                    || cause.is(StatusCode.PUSH_FOREIGN_WRITE)
+                    || cause.is(StatusCode.PUSH_TARGET_TRUNCATED)) {
                 confirmed = Math.min(confirmed, Long.parseLong(cause.values().get("offset")));
                 compared = Math.min(compared, confirmed);
             }
@@ -299,18 +301,13 @@ final class PartitionPush {
         }
     }
 
-    /** The first offset that both logs should have. */
+    /** The log start offset on this cluster, or 0 if it is unknown. */
     long firstOffset() {
-        long localStart = context.mirror()
+        return context.mirror()
                 .pushes()
                 .log(id)
                 .map(log -> log.view().startOffset())
                 .orElse(0L);
-        return Math.max(
-                localStart,
-                seen == null
-                        ? 0
-                        : Math.min(seen.startOffset(), store.stored().origin().commonOffset()));
     }
 
     /** Compares one step of confirmed offsets. A difference fails the partition. */

@@ -47,7 +47,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class PushConnection {
     private static final int REQUESTS_MAX = 10;
     private static final int REQUEST_BYTES = 512 << 10;
-    private static final int MARKERS_PER_REQUEST = 1_000;
+
     private static final int QUOTA_PAUSE_MAX_MS = 60_000;
 
     /** The target refuses these batches every time. */
@@ -139,7 +139,7 @@ final class PushConnection {
         List<Sent> batches = new ArrayList<>();
         List<Sent> markers = new ArrayList<>();
         long bytes = 0;
-        long room = MARKERS_PER_REQUEST;
+        long room = Write.MARKERS_PER_REQUEST;
         while (!ready.isEmpty() && bytes < REQUEST_BYTES && room > 0) {
             PushWriter writer = next();
             Write write = writer.take(this, room);
@@ -215,7 +215,7 @@ final class PushConnection {
             throw new Halt(StatusCode.PUSH_REJECTED
                     .of(sent.write().offset(), error.name())
                     .with("detail", response.errorMessage())
-                    .map(Printable::text));
+                    .map(Printable::of));
         }
         TargetClient.check(
                 ApiKeys.PRODUCE,

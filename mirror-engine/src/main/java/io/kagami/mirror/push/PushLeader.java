@@ -178,7 +178,7 @@ public final class PushLeader implements PushCalls {
                     return new VerifyMirrorRecordsResponse(
                             (short) 0,
                             null,
-                            first,
+                            result.bytes() == 0 ? result.nextOffset() : first,
                             result.nextOffset(),
                             result.bytes(),
                             0,

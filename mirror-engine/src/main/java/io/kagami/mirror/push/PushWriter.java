@@ -23,13 +23,25 @@ final class PushWriter {
     /** As many batches can be misplaced behind a foreign write. */
     static final int IN_FLIGHT_MAX = 5;
 
+    /** This cluster's log as it was when the target was checked. */
+    record Checked(int leaderEpoch, long removedOffset) {
+        static Checked of(LeaderLog log) {
+            return new Checked(log.leaderEpoch(), log.view().removals().endOffset());
+        }
+
+        /** A new epoch can follow a loss of records, and a compaction that began before the push can remove tombstones ahead of it. */
+        boolean covers(LeaderLog log, long fromOffset) {
+            return log.leaderEpoch() == leaderEpoch
+                    && log.view().removals().endOffset() <= Math.max(removedOffset, fromOffset);
+        }
+    }
+
     private final PushContext context;
     private final PartitionPush owner;
     private final int generation;
     private final int broker;
 
-    /** Of this cluster's log. Another one can mean that the log has lost records. */
-    private final int leaderEpoch;
+    private final Checked checked;
 
     /** Unless it is 0, the writer only advances the target to this offset. */
     private final long fillOffset;
@@ -46,6 +58,7 @@ final class PushWriter {
     private Runnable cancelWait;
 
     private long readOffset;
+    private int readBytes = ChunkEncoder.READ_BYTES_MAX;
     private int sequence;
     private int inFlight;
 
@@ -58,12 +71,12 @@ final class PushWriter {
     private boolean stopped;
     private Throwable failure;
 
-    PushWriter(PushContext context, PartitionPush owner, TargetLog log, PushProgress claim, int leaderEpoch) {
+    PushWriter(PushContext context, PartitionPush owner, TargetLog log, PushProgress claim, Checked checked) {
         this.context = context;
         this.owner = owner;
         this.generation = claim.generation();
         this.broker = log.leader();
-        this.leaderEpoch = leaderEpoch;
+        this.checked = checked;
         this.fillOffset =
                 log.endOffset() < claim.origin().fillOffset() ? claim.origin().fillOffset() : 0;
         this.readOffset = log.endOffset();
@@ -102,7 +115,9 @@ final class PushWriter {
             }
             connection.offer(this);
         }
-        if (reading == null && queued.size() <= 1) {
+        if (reading == null
+                && queued.size() <= 1
+                && (queued.isEmpty() || queued.peek().requests() == 1)) {
             read();
         }
     }
@@ -121,12 +136,15 @@ final class PushWriter {
         LeaderLog log = context.mirror()
                 .pushes()
                 .log(owner.id())
-                .filter(now -> now.leaderEpoch() == leaderEpoch)
+                .filter(now -> checked.covers(now, from))
                 .orElse(null);
         if (log == null) {
             stop(null);
         } else if (from < log.lastStableOffset()) {
-            await(context.window().read((encoder, bytes) -> encoder.read(sameLog(), from, bytes, batchBytes)));
+            int wanted = readBytes;
+            await(context.window()
+                    .read((encoder, bytes) ->
+                            encoder.read(checkedLog(from), from, Math.min(wanted, bytes), batchBytes)));
         } else if (cancelWait == null) {
             cancelWait = context.mirror().pushes().onAppend(owner.id(), log.highWatermark(), () -> context.flow()
                     .loop()
@@ -138,10 +156,10 @@ final class PushWriter {
     }
 
     /** On a reader thread. */
-    private LeaderLog sameLog() {
+    private LeaderLog checkedLog(long from) {
         LeaderLog log = context.log(owner.id());
-        if (log.leaderEpoch() != leaderEpoch) {
-            throw new Refused(Errors.FENCED_LEADER_EPOCH.code(), "the partition has a new leader epoch");
+        if (!checked.covers(log, from)) {
+            throw new Refused(Errors.FENCED_LEADER_EPOCH.code(), "the log has changed since the target was checked");
         }
         return log;
     }
@@ -166,6 +184,8 @@ final class PushWriter {
         }
         queued.addAll(chunk.writes());
         readOffset = chunk.endOffset();
+        readBytes = (int)
+                Math.min(ChunkEncoder.READ_BYTES_MAX, 2 * (chunk.partial() ? chunk.sizeInBytes() + 1 : readBytes));
         pump();
     }
 

@@ -27,14 +27,9 @@ final class RecordComparison {
      * @param sharedOffset below it, the target's batches are known to be copies, whoever wrote them
      * @param exclusive whether any other producer's batch from there on is a difference
      * @param sparseOffset below it, the target may lack records
-     * @param compaction of the replicas that have pushed
+     * @param known the push that has written the target's log
      */
-    record Rules(
-            long producerId,
-            long sharedOffset,
-            boolean exclusive,
-            long sparseOffset,
-            PushProgress.Compaction compaction) {
+    record Rules(long producerId, long sharedOffset, boolean exclusive, long sparseOffset, PushProgress known) {
         static final long NO_PRODUCER = Long.MIN_VALUE;
     }
 
@@ -80,8 +75,10 @@ final class RecordComparison {
     Result run(Batches target, long from, long to) {
         long end = Math.min(to, target.nextOffset());
         LogCursor theirs = new LogCursor(offset -> target, from, end);
-        LogCursor ours = new LogCursor(
-                local.reads(), Math.max(from, local.startOffset()), Math.min(end, local.lastStableOffset()));
+        // A new leader can still have records where its predecessor has written fillers.
+        long localStart = Math.max(local.startOffset(), rules.known().origin().fillOffset());
+        LogCursor ours =
+                new LogCursor(local.reads(), Math.max(from, localStart), Math.min(end, local.lastStableOffset()));
         while (theirs.offset() < end || ours.offset() < end) {
             boolean onTarget = theirs.offset() <= ours.lastOffset();
             boolean onLocal = ours.offset() <= theirs.lastOffset();
@@ -121,7 +118,13 @@ final class RecordComparison {
         boolean pushed = theirs.batch().producerId() == rules.producerId();
         boolean copy = pushed || offset < rules.sharedOffset();
         if (!copy && rules.exclusive() && difference == null) {
-            difference = StatusCode.PUSH_FOREIGN_WRITE.of(theirs.batch().producerId(), offset);
+            difference = StatusCode.PUSH_FOREIGN_WRITE
+                    .of(offset)
+                    .with(
+                            "producerId",
+                            theirs.batch().producerId() < 0
+                                    ? null
+                                    : theirs.batch().producerId());
         }
         if (!theirs.isRecord()) {
             // Compaction may have removed the records that a failover aborted.
@@ -153,11 +156,11 @@ final class RecordComparison {
             return;
         }
         ByteBuffer key = record.key();
-        if (record.offset() >= rules.compaction().mostOffset()) {
+        if (record.offset() >= rules.known().compaction().mostOffset()) {
             lacks(record.offset());
         } else if (key != null
                 && !(record.isTombstone()
-                        && record.offset() < rules.compaction().leastOffset())) {
+                        && record.offset() < rules.known().compaction().leastOffset())) {
             suspects.put(ByteBuffer.allocate(key.remaining()).put(key).flip(), record.offset());
             if (suspects.size() == SUSPECTS_MAX) {
                 resolveSuspects();
@@ -171,7 +174,7 @@ final class RecordComparison {
             return;
         }
         long from = Math.max(Collections.min(suspects.values()), local.compactedOffset());
-        long to = Math.min(rules.compaction().mostOffset(), local.lastStableOffset());
+        long to = Math.min(rules.known().compaction().mostOffset(), local.lastStableOffset());
         for (LogCursor later = new LogCursor(local.reads(), from, to);
                 later.offset() < to && !suspects.isEmpty();
                 later.next()) {

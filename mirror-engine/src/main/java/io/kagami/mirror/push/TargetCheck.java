@@ -50,13 +50,7 @@ final class TargetCheck {
                 id,
                 target.topicId(),
                 new RecordComparison.Rules(
-                        target.producerId(),
-                        start,
-                        true,
-                        Math.max(
-                                Math.max(compactedThere, compactedHere),
-                                progress.origin().fillOffset()),
-                        progress.compaction()));
+                        target.producerId(), start, true, Math.max(compactedThere, compactedHere), progress));
     }
 
     /** Fails unless every append is replicated. */
@@ -104,7 +98,9 @@ final class TargetCheck {
                 .filter(TargetLog.Producer::inTransaction)
                 .findAny()
                 .ifPresent(producer -> {
-                    throw new Halt(StatusCode.PUSH_FOREIGN_WRITE.of(producer.id(), log.lastStableOffset()));
+                    throw new Halt(StatusCode.PUSH_FOREIGN_WRITE
+                            .of(log.lastStableOffset())
+                            .with("producerId", producer.id()));
                 });
         if (log.endOffset() > local.lastStableOffset()
                 && log.endOffset() <= local.view().endOffset()) {

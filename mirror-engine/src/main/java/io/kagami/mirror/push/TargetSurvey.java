@@ -109,12 +109,7 @@ final class TargetSurvey {
         return new LogComparer.Pair(
                 id,
                 target.topicId(),
-                new Rules(
-                        history.producerId(),
-                        sharedOffset,
-                        false,
-                        compacted ? sharedOffset : 0,
-                        history.known().compaction()));
+                new Rules(history.producerId(), sharedOffset, false, compacted ? sharedOffset : 0, history.known()));
     }
 
     CompletableFuture<Survey> survey() {

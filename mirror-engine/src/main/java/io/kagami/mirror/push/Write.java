@@ -9,6 +9,8 @@ import java.nio.ByteBuffer;
  * @param batch null for markers
  */
 record Write(Kind kind, long offset, long count, ByteBuffer batch) {
+    static final int MARKERS_PER_REQUEST = 1_000;
+
     enum Kind {
         RECORDS,
         /** Empty records below the log start offset, which are deleted afterwards. */
@@ -24,6 +26,10 @@ record Write(Kind kind, long offset, long count, ByteBuffer batch) {
 
     static Write markers(Kind kind, long offset, long endOffset) {
         return new Write(kind, offset, endOffset - offset, null);
+    }
+
+    long requests() {
+        return isMarkers() ? 1 + (count - 1) / MARKERS_PER_REQUEST : 1;
     }
 
     long endOffset() {

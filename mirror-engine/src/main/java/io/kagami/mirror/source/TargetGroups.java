@@ -2,6 +2,7 @@ package io.kagami.mirror.source;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
@@ -26,7 +27,9 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Reads and commits the offsets of the target's groups. Used on the mirror's loop only. */
-public record TargetGroups(TargetClient client) {
+public final class TargetGroups {
+    private static final int REQUESTS_AT_ONCE = 64;
+
     /** Later versions fail for a group that does not exist. */
     private static final int DESCRIBE_VERSION_MAX = 5;
 
@@ -34,10 +37,18 @@ public record TargetGroups(TargetClient client) {
     private static final int FETCH_VERSION_MAX = 7;
     private static final int COMMIT_VERSION_MAX = 8;
 
+    private final TargetClient client;
+    private final Flow.Gate requests;
+
+    public TargetGroups(TargetClient client) {
+        this.client = client;
+        this.requests = new Flow.Gate(client.flow(), REQUESTS_AT_ONCE);
+    }
+
     private <T> CompletableFuture<T> send(String group, ApiMessage request, int versionMax, Class<T> type) {
-        return client.flow()
+        return requests.run(() -> client.flow()
                 .on(client.cluster().client().coordinator((byte) 0, group))
-                .thenCompose(node -> client.send(node.id(), request, versionMax, type));
+                .thenCompose(node -> client.send(node.id(), request, versionMax, type)));
     }
 
     public CompletableFuture<Boolean> mayCommit(String group) {

@@ -366,10 +366,10 @@ public enum StatusCode {
     OPERATION_EXPIRED("the operation expired before it changed this topic", Remedy.REPEAT),
 
     // The plan of a push
-    PUSH_CREATES("the topic is created on the target, with {partitions} partitions and replication factor {replicas}"),
+    PUSH_CREATES("the topic is created on the target (partitions: {partitions}, replication factor: {replicas})"),
     PUSH_RECREATES(
             "the target's own records are salvaged, and then its topic is deleted and created again, because {reason}"),
-    PUSH_SALVAGED("{records} records that only the target had are in salvage files", Remedy.READ_LEDGER),
+    PUSH_SALVAGED("what only the target had is in salvage files (records: {records})", Remedy.READ_LEDGER),
     PUSH_ADDS_PARTITIONS("the target's topic grows from {target} to {partitions} partitions"),
     PUSH_BACKLOG("{offsets} offsets are to be pushed, about {megabytes} MB"),
     PUSH_ADVANCES(
@@ -411,7 +411,7 @@ public enum StatusCode {
 
     // Failures and delays of a pushed partition
     PUSH_FOREIGN_WRITE(
-            "another producer, with ID {producerId}, has written to the target at offset {offset}",
+            "another producer< (ID {producerId})> has written to the target at offset {offset}",
             Remedy.RECREATE_TARGET),
     PUSH_DIFFERS("the target differs from this cluster at offset {offset}: {reason}", Remedy.RECREATE_TARGET),
     PUSH_TARGET_REPLACED("the topic was deleted or recreated on the target", Remedy.RECREATE_TARGET),
@@ -440,6 +440,8 @@ public enum StatusCode {
             "the target's {configs} would delete records that this cluster keeps, on both clusters; remove that from topic.properties.exclude, or use --force"),
     HANDOVER_CANCELLED("the topic was not handed over, and is writable on this cluster<: {reason}>"),
     HANDOVER_OFFSETS_DIFFER("the groups {groups} have other offsets on the target than on this cluster"),
+    STOP_OF_COPY_BACK(
+            "the topic was handed over, and is not known to have copied the pushed records back", Remedy.FORCE),
     HANDOVER_RUNNING("a handover of the topic is running; wait for it, or cancel it with kagami mirrors pause"),
     NOT_HANDED_OVER(
             "the topic was not handed over within {seconds} s, and is writable on this cluster",

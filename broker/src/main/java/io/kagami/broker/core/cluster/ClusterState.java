@@ -354,14 +354,14 @@ public final class ClusterState implements ClusterImage {
                     if (topic.desired() == Desired.STOPPED && r.desired() == Desired.STOPPED) {
                         return; // two commands at once: one stop, so one stop id
                     }
-                    boolean restoring = topic.permits().contains(Permit.RESTORE) && r.desired() != Desired.STOPPED;
+                    Set<Permit> marks = r.desired() == Desired.STOPPED ? Set.of() : topic.permits();
                     put(withMirror(
                             topic,
                             topic.mirror(),
                             r.desired(),
                             topic.sourceTopicId(),
                             index,
-                            marked(r.permits(), restoring)));
+                            marked(r.permits(), marks)));
                 });
             } else if (record instanceof RestoresFinished r) {
                 finishRestores(r);
@@ -491,14 +491,14 @@ public final class ClusterState implements ClusterImage {
                             topic.desired(),
                             topic.sourceTopicId(),
                             topic.desiredIndex(),
-                            marked(topic.permits(), false)));
+                            marked(topic.permits(), Set.of())));
                 }
             }
         }
 
-        private static Set<Permit> marked(Set<Permit> permits, boolean restoring) {
+        private static Set<Permit> marked(Set<Permit> permits, Set<Permit> marks) {
             return Stream.of(Permit.values())
-                    .filter(permit -> permit == Permit.RESTORE ? restoring : permits.contains(permit))
+                    .filter(permit -> (permit.lastsUntilCaughtUp() ? marks : permits).contains(permit))
                     .collect(Collectors.toUnmodifiableSet());
         }
 

@@ -172,7 +172,7 @@ public final class PushRules {
                 Desired.MIRRORING,
                 topic.push().target().topicId(),
                 index,
-                Set.of(Permit.HANDOVER),
+                Set.of(Permit.HANDOVER, Permit.COPY_BACK),
                 partitions,
                 null);
     }

@@ -52,7 +52,7 @@ final class HandoverGroups {
     HandoverGroups(PushPeers peers, Collection<String> topics) {
         this.peers = peers;
         this.mirror = peers.mirror();
-        this.target = new TargetGroups(peers.client());
+        this.target = peers.groups();
         this.topics = Set.copyOf(topics);
     }
 

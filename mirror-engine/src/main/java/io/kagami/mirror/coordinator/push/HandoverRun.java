@@ -18,9 +18,11 @@ import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
@@ -40,6 +42,9 @@ final class HandoverRun {
 
     /** How far each partition is compared before the topics are closed. */
     private final Map<MirrorPartition, Long> goals = new HashMap<>();
+
+    /** The topics whose configs this run has restored. */
+    private final Set<String> restored = new HashSet<>();
 
     private long uncompared = Long.MAX_VALUE;
     private long deadlineMs;
@@ -160,6 +165,7 @@ final class HandoverRun {
                 .map(topic -> stages.pending(topic.name(), Stage.PREPARING))
                 .orElseGet(() -> lag(statuses));
         committed = false;
+        restored.clear();
         if (!statuses.stream().allMatch(status -> status.description().state().equals(PushState.PUSHING.name()))) {
             return completedFuture(null);
         }
@@ -209,10 +215,12 @@ final class HandoverRun {
                 .each(
                         topics,
                         PushPeers.TOPICS_AT_ONCE,
-                        topic -> !isRunning()
+                        topic -> !isRunning() || restored.contains(topic.name())
                                 ? completedFuture(null)
-                                : stages.restoreForHandover(topic)
-                                        .thenCompose(restored -> new HandoverEnd(peers, topic).checkEnds(false)))
+                                : stages.restoreForHandover(topic).thenRun(() -> restored.add(topic.name())))
+                .thenCompose(all -> peers.flow()
+                        .each(topics, PushPeers.TOPICS_AT_ONCE, topic -> new HandoverEnd(peers, topic)
+                                .checkEnds(false)))
                 .thenCompose(all -> advance(topics, Stage.HANDED_OVER));
     }
 

@@ -17,6 +17,7 @@ import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.TargetClient;
+import io.kagami.mirror.source.TargetGroups;
 import io.kagami.mirror.source.TargetLogs;
 import io.kagami.mirror.source.TargetTopics;
 import io.kagami.mirror.status.PushStatus;
@@ -40,13 +41,14 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
 /** What a coordinator needs for pushes: the metadata in its term, the partition leaders and the target. Used on the mirror's loop only. */
-record PushPeers(MirrorContext mirror, int term, MirrorPeers nodes, TargetClient client, TargetLogs logs) {
+record PushPeers(
+        MirrorContext mirror, int term, MirrorPeers nodes, TargetClient client, TargetLogs logs, TargetGroups groups) {
     static final long POLL_MS = 200;
 
     /** How long a step of a command is retried. It covers an election on either cluster. */
     static final long RETRY_MS = 20_000;
 
-    static final int TOPICS_AT_ONCE = 100;
+    static final int TOPICS_AT_ONCE = 250;
     static final int PARTITIONS_AT_ONCE = 32;
 
     private static final long STATUS_TIMEOUT_MS = 5_000;

@@ -149,7 +149,7 @@ final class PushPlan {
                 })
                 .thenCompose(later -> requireQuiet())
                 .thenCompose(quiet -> {
-                    List<Notice> failures = earlier.filter(Push::isActive).flatMap(Push::failure).stream()
+                    List<Notice> failures = earlier.filter(Push::isActive).flatMap(Push::divergence).stream()
                             .toList();
                     return failures.isEmpty()
                             ? survey().thenCompose(surveyed -> decide(obstacles()))
@@ -289,7 +289,7 @@ final class PushPlan {
                 .findFirst()
                 .ifPresent(refusals::add);
         PushCost cost = surveys.stream().map(Survey::cost).reduce(PushCost.NONE, PushCost::plus);
-        notices.addAll(cost.notices());
+        notices.addAll(cost.notices(local.partitions()));
         if (cost.leading() > 0) {
             needed.add(AclOperation.DELETE);
         }

@@ -30,16 +30,16 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
     CompletableFuture<TopicResult> run() {
         boolean recreate = operation.request().selection().permits().contains(Permit.RECREATE);
         PushedTopic running = peers.mirror().pushed(local.name()).orElse(null);
-        TopicResult unchanged = PushResults.ok(local.name(), List.of(StatusCode.ALREADY_PUSHED.of()));
+        TopicResult unchanged = Optional.ofNullable(running)
+                .flatMap(topic -> topic.push().failure())
+                .map(cause -> PushResults.refused(local.name(), cause))
+                .orElse(PushResults.ok(local.name(), List.of(StatusCode.ALREADY_PUSHED.of())));
         if (running != null && !recreate) {
-            return completedFuture(running.push()
-                    .failure()
-                    .map(cause -> PushResults.refused(local.name(), cause))
-                    .orElse(unchanged));
+            return completedFuture(unchanged);
         }
         return retry(() -> peers.topics().describe(local.name()))
                 .thenCompose(target -> running != null
-                                && running.push().failure().isEmpty()
+                                && running.push().divergence().isEmpty()
                                 && running.push().target().topicId().equals(target.id())
                         ? completedFuture(unchanged)
                         : plan(recreate));

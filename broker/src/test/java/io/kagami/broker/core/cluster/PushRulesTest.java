@@ -1,0 +1,130 @@
+package io.kagami.broker.core.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.Push.Stage;
+import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.TargetConfigs;
+import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
+import io.kagami.mirror.ports.LocalPushes.StageChange;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class PushRulesTest {
+    private static final Uuid ID = TestCluster.PARTITION.topicId();
+    private static final Uuid TARGET_ID = new Uuid(5, 5);
+    private static final int TERM = -1;
+
+    private final TestCluster cluster = TestCluster.of(3).withTopic("t", 2, 1, 2, 3);
+
+    @BeforeEach
+    void start() {
+        PushProgress start = new PushProgress(
+                new PushProgress.Origin(1, 2, 3),
+                new PushProgress.Compaction(4, 5),
+                6,
+                7,
+                0,
+                PushProgress.NO_OWNER,
+                null);
+        Push.Target target =
+                new Push.Target(TARGET_ID, 8, 9, 10, new TargetConfigs(Map.of("a", "1", "b", "2"), Set.of("b")));
+        cluster.apply(new ClusterRecord.MirrorCreated("m", Map.of()));
+        assertThat(cluster.apply(new PushRecord.Started(
+                        ID, TERM, new Push("m", 0, 0, Stage.PREPARING, false, target, List.of(start)))))
+                .isEmpty();
+    }
+
+    private TopicImage topic() {
+        return cluster.state().topics().get("t");
+    }
+
+    private PushProgress progress() {
+        return topic().push().partitions().get(0);
+    }
+
+    private PushRecord to(Stage stage, int term) {
+        return new PushRecord.StagesChanged(
+                "m", term, List.of(new StageChange(ID, topic().push().index(), stage, false, false)));
+    }
+
+    private boolean stores(int electedEpoch, PushProgress next) {
+        cluster.apply(new PushRecord.Progressed(List.of(
+                new PushRecord.Report(TestCluster.PARTITION, topic().push().id(), electedEpoch, next))));
+        return progress().equals(next);
+    }
+
+    @Test
+    void aDeposedLeaderCanOnlyReleaseItsOwnGeneration() {
+        int deposed = cluster.partition().electedEpoch();
+        assertThat(stores(deposed, progress().ownedBy(1, deposed))).isTrue();
+        cluster.fence(1);
+        int current = cluster.partition().electedEpoch();
+
+        assertThat(stores(deposed, progress().ownedBy(2, deposed))).isFalse();
+        assertThat(stores(deposed, progress().ownedBy(1, PushProgress.NO_OWNER)))
+                .isTrue();
+        assertThat(stores(current, progress().ownedBy(2, current))).isTrue();
+        assertThat(stores(deposed, progress().ownedBy(2, PushProgress.NO_OWNER)))
+                .isFalse();
+    }
+
+    @Test
+    void aTimeoutAFailureAndANewTermEachFenceTheDecision() {
+        cluster.apply(to(Stage.RESTORING, TERM));
+        PushRecord decision = to(Stage.HANDED_OVER, TERM);
+        assertThat(cluster.apply(to(Stage.HANDED_OVER, TERM + 1))).isPresent();
+        cluster.apply(to(Stage.PREPARING, TERM));
+        assertThat(cluster.apply(decision)).isPresent();
+        assertThat(topic().handingOver()).isFalse();
+
+        cluster.apply(to(Stage.RESTORING, TERM));
+        assertThat(stores(
+                        cluster.partition().electedEpoch(),
+                        progress()
+                                .ownedBy(1, PushProgress.NO_OWNER)
+                                .failed(StatusCode.PUSH_FOREIGN_WRITE.of(2).with("producerId", 1))))
+                .isTrue();
+        assertThat(cluster.apply(to(Stage.HANDED_OVER, TERM))).isPresent();
+    }
+
+    @Test
+    void aPushedTopicStaysAsItIsUntilThePushIsOff() {
+        List<ClusterRecord> changes = List.of(
+                new ClusterRecord.TopicGrown(ID, 1, List.of(0), false),
+                new ClusterRecord.TopicDeleted(ID),
+                new ClusterRecord.MirrorDeleted("m"));
+        assertThat(changes).allMatch(change -> cluster.apply(change).isPresent());
+        assertThat(cluster.apply(new ClusterRecord.TopicAdopted(ID, "m", ID, Set.of())))
+                .isPresent();
+
+        cluster.apply(to(Stage.OFF, TERM));
+        assertThat(changes).allMatch(change -> cluster.apply(change).isEmpty());
+    }
+
+    @Test
+    void aHandoverTruncatesEveryReplicaAndMarksTheTopicUntilItHasCaughtUp() {
+        cluster.fence(3);
+        cluster.apply(to(Stage.HANDED_OVER, TERM));
+        assertThat(cluster.apply(new PushRecord.Finished(ID, topic().push().index(), List.of(new KeptPrefix(40, 2)))))
+                .isEmpty();
+
+        assertThat(topic().sourceTopicId()).isEqualTo(TARGET_ID);
+        assertThat(cluster.partition().mirroring().readOnly()).isTrue();
+        assertThat(cluster.partition().mirroring().pending().values())
+                .hasSize(3)
+                .allMatch(pending -> pending.truncation().equals(new Truncation(40, 2)));
+        cluster.apply(new ClusterRecord.DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of()));
+        assertThat(topic().permits()).containsExactly(Permit.COPY_BACK);
+        cluster.apply(new ClusterRecord.RestoresFinished(List.of(ID), topic().desiredIndex()));
+        assertThat(topic().permits()).isEmpty();
+    }
+}

@@ -1,0 +1,71 @@
+package io.kagami.mirror.push;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.PushProgress;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.Codec;
+import io.kagami.protocol.status.Notice;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** A log is a string with one character per offset: a letter is a record with that key, {@code -} an abort marker and {@code .} a gap. A capital is another producer's. */
+class RecordComparisonTest {
+    private static final long PUSH = 7;
+
+    private static Batches log(String offsets, long from) {
+        ByteBuffer bytes = ByteBuffer.allocate(4096);
+        for (int offset = (int) from; offset < offsets.length(); offset++) {
+            char c = offsets.charAt(offset);
+            if (c == '-') {
+                bytes.put(BatchBuilder.endTxnMarker(offset, 0, 0, PUSH, (short) 0, false, 0));
+            } else if (c != '.') {
+                bytes.put(new BatchBuilder(Codec.NONE)
+                        .baseOffset(offset)
+                        .producer(Character.isUpperCase(c) ? 1 : PUSH, (short) 0, 0)
+                        .append(5, new byte[] {(byte) Character.toLowerCase(c)}, new byte[1])
+                        .build());
+            }
+        }
+        return Batches.of(bytes.flip(), next -> List.of(), offsets.length());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // this cluster, the target, shared offset, another replica's compacted offset, fill offset, result
+        "ab-c, ab-c, 0, 0, 0, equal",
+        "a..c, a--c, 0, 0, 0, equal",
+        "a..c, abbc, 0, 0, 0, equal",
+        "abc,  ABc,  2, 0, 0, equal",
+        "abc,  ABc,  1, 0, 0, PUSH_FOREIGN_WRITE 1",
+        "a.c,  aBc,  0, 0, 0, PUSH_FOREIGN_WRITE 1",
+        "abc,  acb,  0, 0, 0, PUSH_DIFFERS 1",
+        "abc,  a-c,  0, 0, 0, PUSH_DIFFERS 1",
+        "abc,  a.c,  3, 0, 0, PUSH_DIFFERS 1",
+        "a-c,  ABC,  3, 0, 0, PUSH_DIFFERS 1",
+        "ab,   abc,  0, 0, 0, PUSH_DIFFERS 2",
+        "abab, --ab, 0, 4, 0, equal",
+        "abab, --ab, 0, 3, 0, PUSH_DIFFERS 1",
+        "abac, --ac, 0, 4, 0, PUSH_DIFFERS 1",
+        "aab,  --b,  0, 3, 0, PUSH_DIFFERS 1",
+        "abc,  xxc,  0, 0, 2, equal",
+    })
+    void onlyCompactionExplainsADifference(
+            String own, String target, long shared, long compacted, long fill, String expected) {
+        PushProgress known = new PushProgress(
+                new PushProgress.Origin(0, shared, fill), new PushProgress.Compaction(0, compacted), 0, 0, 0, 0, null);
+        RecordComparison comparison = new RecordComparison(
+                new RecordComparison.Rules(PUSH, shared, true, 0, known),
+                new RecordComparison.Local(0, own.length(), -1, from -> log(own, from)));
+
+        Notice difference = comparison.run(log(target, 0), 0, target.length()).difference();
+
+        assertThat(
+                        difference == null
+                                ? "equal"
+                                : difference.code() + " " + difference.values().get("offset"))
+                .isEqualTo(expected);
+    }
+}
