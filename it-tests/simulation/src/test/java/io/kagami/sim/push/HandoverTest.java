@@ -16,7 +16,6 @@ import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -84,10 +83,13 @@ class HandoverTest {
 
     static void writeDuringHandover(PushWorld world) {
         world.pushDrainedTopic();
-        CompletableFuture<Object> writes = world.writer.writeInBackground(40, 200);
-        ok(world.operator.handOver(TOPIC, HANDOVER_MS));
-        assertThat(writes).isNotDone();
-        writes.join();
+        world.commitOffsets();
+        var handover = world.operator.async(() -> world.operator.handOver(TOPIC, HANDOVER_MS));
+        world.writer.writeInBackground(10, 100).join();
+        world.mirror.await("the group's offsets", () -> world.source.groups.committed.get(GROUP).values().stream()
+                .allMatch(commit -> commit.leaderEpoch() == -1));
+        world.writer.writeInBackground(10, 100).join();
+        ok(handover.join());
         world.requireHandedOver();
     }
 

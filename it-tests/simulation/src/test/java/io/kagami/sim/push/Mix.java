@@ -1,5 +1,6 @@
 package io.kagami.sim.push;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -70,8 +71,15 @@ record Mix(
         if (random.nextInt(4) == 0) {
             configs.put("max.message.bytes", "2000");
         }
+        int nodes = pick(random, List.of(1, 3));
+        List<Event> weighted = new ArrayList<>(List.of(Event.values()));
+        weighted.addAll(List.of(Event.LOST_RESPONSE, Event.LATE_WRITE, Event.TARGET_ELECTION, Event.REJECTED_WRITE));
+        if (nodes == 1) {
+            weighted.replaceAll(
+                    event -> event == Event.LEADER_MOVE || event == Event.QUORUM_CUT ? Event.LOST_RESPONSE : event);
+        }
         return new Mix(
-                pick(random, List.of(1, 3)),
+                nodes,
                 pick(random, List.of(Origin.values())),
                 configs,
                 pick(random, List.of(0.0, 0.5, 1.0)),
@@ -79,7 +87,7 @@ record Mix(
                 pick(random, List.of(0.0, 0.3, 1.0)),
                 pick(random, List.of(5, 50, 200)),
                 random.nextBoolean() ? Hazard.NONE : pick(random, List.of(Hazard.values())),
-                Stream.generate(() -> pick(random, List.of(Event.values())))
+                Stream.generate(() -> pick(random, weighted))
                         .limit(random.nextInt(2, 7))
                         .toList());
     }

@@ -5,6 +5,8 @@ enum Outcome {
     DRAINED_TARGET,
     RECREATED_TARGET,
     EMPTY_TARGET,
+    /** Compaction has removed a record before it was pushed. */
+    COMPACTION_GAP,
     /** A leader on Kagami was replaced while its process lived on. */
     DEPOSED_PUSHER,
     LOST_RESPONSE,

@@ -98,6 +98,13 @@ final class PushAudit {
                         + actual.get(offset));
     }
 
+    boolean hasCompactionGap() {
+        SourceLog log = world.source.log(topic, partition);
+        return visible(history).tailMap(start).keySet().stream()
+                .map(log.history::get)
+                .anyMatch(batch -> batch != null && batch.decode().isControlBatch());
+    }
+
     private boolean isSuperseded(NavigableMap<Long, SimpleRecord> records, long offset) {
         return world.topic(topic).configs().getOrDefault("cleanup.policy", "").contains("compact")
                 && records.tailMap(offset, false).values().stream()

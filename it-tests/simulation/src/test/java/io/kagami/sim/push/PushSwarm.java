@@ -66,12 +66,11 @@ final class PushSwarm {
             write(8).join();
             world.mirror.run(500);
             faults.end();
-            if (!world.awaitPushed().isEmpty()) {
-                repair();
-            }
+            awaitPushedOrRepair();
         }
         world.mayFail.clear();
         handOver();
+        reached(Outcome.COMPACTION_GAP, world.audit(0).hasCompactionGap());
         reached(Outcome.EXPIRED_PRODUCER, world.target.expiries > 0);
         reached(Outcome.DROPPED_APPEND, world.target.droppedAppends > 0);
     }
@@ -115,7 +114,10 @@ final class PushSwarm {
     }
 
     /** A failed partition blocks the handover until the operator follows its remedy. */
-    private void repair() {
+    private void awaitPushedOrRepair() {
+        if (world.awaitPushed().isEmpty()) {
+            return;
+        }
         outcomes.accept(Outcome.FAILED_PARTITION);
         reached(Outcome.DETECTED_MISPLACEMENT, world.mayFail.stream().anyMatch(partition -> world.audit(partition)
                 .difference(world.log(partition).end)
@@ -125,7 +127,7 @@ final class PushSwarm {
                 Operator.errorOf(response) != 0 && !world.awaitHandover(),
                 Invariant.IDENTICAL_PUSH,
                 () -> "A failed partition is handed over");
-        world.insist(() -> world.operator.recover(TOPIC));
+        world.operator.recover(TOPIC);
         if (!world.awaitPushed().isEmpty()) {
             recreate();
         }
@@ -138,6 +140,9 @@ final class PushSwarm {
         world.setConfig("retention.ms", "900000000");
         int faultsBefore = faults.started();
         faults.aimAtHandover();
+        if (mix.hazard() == Mix.Hazard.FOREIGN_WRITE && random.nextBoolean()) {
+            faults.armHazard();
+        }
         faults.arm(random.nextInt(3) == 0 ? Mix.Event.KILL : Mix.pick(random, mix.events()));
         CompletableFuture<Void> writes = write(random.nextInt(5));
         boolean succeeded = attemptHandover(random.nextInt(3) == 0 ? random.nextInt(2_000) : HANDOVER_MS);
@@ -149,7 +154,7 @@ final class PushSwarm {
             Violation.require(
                     !succeeded, Invariant.COMPLETE_HANDOVER, () -> "The topic is writable after a successful handover");
             outcomes.accept(Outcome.FAILED_HANDOVER);
-            world.awaitPushed();
+            awaitPushedOrRepair();
             world.handOver();
         }
         outcomes.accept(Outcome.HANDOVER);

@@ -1,6 +1,7 @@
 package io.kagami.sim.push;
 
 import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
 import static io.kagami.sim.push.PushWorld.PARTITIONS;
 import static io.kagami.sim.push.PushWorld.TOPIC;
 import static io.kagami.sim.push.PushWorld.codes;
@@ -9,19 +10,24 @@ import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Violation;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.record.TimestampType;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -108,8 +114,7 @@ class PushTest {
             assertThat(refusal(world.operator.handOver(TOPIC, 5_000, Permit.FORCE)))
                     .isNotEmpty();
             world.requireWritable();
-            ok(world.operator.recover(TOPIC));
-            assertThat(world.awaitPushed()).hasSize(1);
+            assertThat(refusal(world.operator.recover(TOPIC))).contains(StatusCode.PUSH_FOREIGN_WRITE);
 
             ok(world.operator.push(TOPIC, Permit.RECREATE));
             assertThat(world.salvaged(1)).containsKey(offset);
@@ -127,6 +132,25 @@ class PushTest {
             assertThat(codes(world.awaitPushed())).containsExactly(StatusCode.PUSH_TARGET_TRUNCATED);
             ok(world.operator.recover(TOPIC));
             assertThat(world.awaitPushed()).isEmpty();
+        });
+    }
+
+    @Test
+    void pushedRecordsThatKagamiHasLostFailThePush() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+
+            stream(world, 30);
+            world.awaitPushed();
+            world.mayFail.addAll(List.of(0, 1));
+            world.mirror.crash(true);
+            assertThat(world.mirror.log(TOPIC, 0).end()).isLessThan(world.log(0).end);
+            world.startAudits();
+            stream(world, 60);
+            assertThat(codes(world.awaitPushed())).containsOnly(StatusCode.PUSH_DIFFERS);
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            assertThat(world.salvaged(0)).isNotEmpty();
+            world.handOver();
         });
     }
 
@@ -180,23 +204,46 @@ class PushTest {
     }
 
     @Test
-    void aChangedRecordFailsVerifyAndTheHandover() {
-        simulate(PushTest::changeRecord);
+    void aChangedRecordFailsVerify() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            assertThat(world.operator
+                            .cli("mirrors", "verify", MirrorWorld.MIRROR)
+                            .exitCode())
+                    .isZero();
+            changeRecord(world);
+            assertThat(world.operator
+                            .cli("mirrors", "verify", MirrorWorld.MIRROR)
+                            .exitCode())
+                    .isNotZero();
+            assertThat(codes(world.awaitPushed())).containsExactly(StatusCode.PUSH_DIFFERS);
+        });
     }
 
-    /** The offsets and the producer stay the same, so only a comparison finds it. */
-    static void changeRecord(PushWorld world) {
+    @Test
+    void aChangedRecordFailsTheHandover() {
+        simulate(PushTest::handOverChangedRecord);
+    }
+
+    static void handOverChangedRecord(PushWorld world) {
         world.pushDrainedTopic();
-        assertThat(world.operator.cli("mirrors", "verify", MirrorWorld.MIRROR).exitCode())
-                .isZero();
-        world.source.configs.get(TOPIC).put("message.timestamp.type", "LogAppendTime");
-        world.mayFail.add(0);
-        world.writer.produce(0);
-        world.mirror.run(1_000);
-        assertThat(world.operator.cli("mirrors", "verify", MirrorWorld.MIRROR).exitCode())
-                .isNotZero();
-        world.operator.handOver(TOPIC, 10_000);
+        changeRecord(world);
+        MirrorResponse response = world.operator.handOver(TOPIC, HANDOVER_MS);
         assertThat(world.awaitHandover()).isFalse();
+        assertThat(refusal(response)).contains(StatusCode.PUSH_DIFFERS);
+    }
+
+    /** Keeps the offsets and the producer, and lets other batches follow, so that only a full comparison finds it. */
+    private static void changeRecord(PushWorld world) {
+        world.writer.produce(0);
+        world.awaitPushed();
+        SourceLog.Batch changed = world.log(0).history.lastEntry().getValue();
+        stream(world, 30);
+        world.awaitPushed();
+        world.mayFail.add(0);
+        MemoryRecords.readableRecords(ByteBuffer.wrap(changed.bytes()))
+                .batches()
+                .forEach(batch -> batch.setMaxTimestamp(TimestampType.LOG_APPEND_TIME, world.source.env.wallMs()));
     }
 
     private static void assertSilent(PushWorld world) {

@@ -83,6 +83,8 @@ final class PushWorld {
                 simulated,
                 nodes,
                 Map.of(
+                        "mirror.metadata.refresh.interval.ms",
+                        "5000",
                         "log.cleaner.backoff.ms",
                         "1000",
                         "replica.lag.time.max.ms",
@@ -167,7 +169,9 @@ final class PushWorld {
         awaitPushed();
     }
 
-    private void startAudits() {
+    /** Forgets the records that Kagami no longer has. */
+    void startAudits() {
+        audits.clear();
         for (int partition = 0; partition < PARTITIONS; partition++) {
             audits.add(new PushAudit(mirror, TOPIC, partition));
         }

@@ -10,6 +10,7 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.MutableRecordBatch;
@@ -26,13 +27,14 @@ final class TargetLog {
     /** A new leader's high watermark may be lower, but it has all these records. */
     private long committed;
 
-    record Appended(Errors error, long baseOffset) {
+    /** @param appendTimeMs -1, except with LogAppendTime and for a duplicate */
+    record Appended(Errors error, long baseOffset, long appendTimeMs) {
         static Appended failed(Errors error) {
-            return new Appended(error, -1);
+            return new Appended(error, -1, -1);
         }
     }
 
-    private record Waiter(RecordBatch batch, Consumer<Appended> done) {}
+    private record Waiter(long endOffset, Appended result, Consumer<Appended> done) {}
 
     TargetLog(Target target, Environment env, SourceLog log) {
         this.target = target;
@@ -72,7 +74,12 @@ final class TargetLog {
             batch.setPartitionLeaderEpoch(log.epoch);
             log.put(records);
         }
-        waiters.add(new Waiter(duplicate.orElse(batch), done));
+        RecordBatch stored = duplicate.orElse(batch);
+        boolean timed = duplicate.isPresent() || batch.timestampType() == TimestampType.LOG_APPEND_TIME;
+        waiters.add(new Waiter(
+                stored.nextOffset(),
+                new Appended(Errors.NONE, stored.baseOffset(), timed ? stored.maxTimestamp() : -1),
+                done));
         replicate();
     }
 
@@ -83,14 +90,13 @@ final class TargetLog {
             if (log.epoch == epoch) {
                 log.replicated = Math.max(log.replicated, end);
                 List<Waiter> done = waiters.stream()
-                        .filter(waiter -> waiter.batch().nextOffset() <= end)
+                        .filter(waiter -> waiter.endOffset() <= end)
                         .toList();
-                waiters.removeIf(waiter -> waiter.batch().nextOffset() <= end);
+                waiters.removeIf(waiter -> waiter.endOffset() <= end);
                 if (waiters.isEmpty()) {
                     log.replicated = Long.MAX_VALUE;
                 }
-                done.forEach(waiter -> waiter.done()
-                        .accept(new Appended(Errors.NONE, waiter.batch().baseOffset())));
+                done.forEach(waiter -> waiter.done().accept(waiter.result()));
             }
         });
     }

@@ -75,7 +75,8 @@ final class TargetWrites {
                         : Errors.TOPIC_AUTHORIZATION_FAILED;
                 append(new TopicPartition(topic.name(), data.index()), records, error, appended -> result.setErrorCode(
                                 appended.error().code())
-                        .setBaseOffset(appended.baseOffset()));
+                        .setBaseOffset(appended.baseOffset())
+                        .setLogAppendTimeMs(appended.appendTimeMs()));
             }
         }
     }

@@ -1,0 +1,58 @@
+package io.kagami.sim.push;
+
+import io.kagami.sim.mutant.Mutant;
+import io.kagami.sim.source.WriteFault;
+import io.kagami.sim.world.Invariant;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Each mutant drops one rule of the push. Without it, the same scenario passes in {@link PushTest} or {@link HandoverTest}. */
+class PushMutantsTest {
+    private static final List<Mutant> ALL = List.of(
+            mutant(
+                    "a push does not wait after an unanswered write",
+                    Invariant.NO_NEEDLESS_FAILURE,
+                    world -> PushTest.failWrites(world, WriteFault.LATE),
+                    Mutant.edit("mirror/push/PushWriter", "owner.onUnanswered();", "")),
+            mutant(
+                    "a push pipelines old records",
+                    Invariant.NO_NEEDLESS_FAILURE,
+                    PushTest::rejectOldRecords,
+                    Mutant.edit("mirror/push/PushWriter", "nowMs < forgottenAtMs", "true")),
+            mutant(
+                    "a push ignores the base offset",
+                    Invariant.IDENTICAL_PUSH,
+                    PushTest::writeBetweenBatches,
+                    Mutant.edit("mirror/push/PushWriter", "offset != write.offset()", "false")),
+            mutant(
+                    "a handover does not compare",
+                    Invariant.IDENTICAL_PUSH,
+                    PushTest::handOverChangedRecord,
+                    Mutant.edit("mirror/push/PartitionPush", "Math.min(confirmed, firstOffset())", "confirmed"),
+                    Mutant.edit("mirror/push/TargetCheck", "before.difference() != null", "false")),
+            mutant(
+                    "a handover leaves the topic writable",
+                    Invariant.COMPLETE_HANDOVER,
+                    HandoverTest::writeDuringHandover,
+                    Mutant.edit(
+                            "mirror/core/Push",
+                            "return this == CLOSED || this == RESTORING || this == HANDED_OVER;",
+                            "return this == HANDED_OVER;")));
+
+    private static Mutant mutant(String name, Invariant expected, Consumer<PushWorld> scenario, Mutant.Edit... edits) {
+        return new Mutant(name, Set.of(expected), seed -> PushWorld.run(seed, 1, scenario), List.of(edits));
+    }
+
+    static List<Mutant> mutants() {
+        return Mutant.selected(ALL);
+    }
+
+    @ParameterizedTest
+    @MethodSource("mutants")
+    void isDetected(Mutant mutant) {
+        mutant.requireDetected();
+    }
+}
