@@ -140,10 +140,15 @@ class PushTest {
         simulate(world -> {
             world.pushDrainedTopic();
 
-            stream(world, 30);
-            world.awaitPushed();
             world.mayFail.addAll(List.of(0, 1));
-            world.mirror.crash(true);
+            // A power loss may also keep everything.
+            for (int left = 10; left > 0 && world.mirror.log(TOPIC, 0).end() == world.log(0).end; left--) {
+                world.awaitPushed();
+                world.simulated.node(1).data().volume().sync();
+                stream(world, 30);
+                world.awaitPushed();
+                world.mirror.crash(true);
+            }
             assertThat(world.mirror.log(TOPIC, 0).end()).isLessThan(world.log(0).end);
             world.startAudits();
             stream(world, 60);
