@@ -21,6 +21,7 @@ import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Violation;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -156,6 +157,37 @@ class PushTest {
             ok(world.operator.push(TOPIC, Permit.RECREATE));
             assertThat(world.salvaged(0)).isNotEmpty();
             world.handOver();
+        });
+    }
+
+    /** Kagami has nothing to compare it with, as if it had compacted the record after the push. */
+    @ParameterizedTest
+    @EnumSource(names = {"NONE", "LOST_RESPONSE"})
+    void aRecordInACompactionGapFailsThePush(WriteFault fault) {
+        simulate(world -> {
+            world.source.create(TOPIC, PARTITIONS);
+            world.source.configs.put(TOPIC, Map.of("cleanup.policy", "compact"));
+            for (int key = 0; key < 2; key++) {
+                world.log(0).appendCompacted(3 * key, 0, 0);
+                world.log(0).put(new SimpleRecord(world.source.env.wallMs(), new byte[key], new byte[1]));
+            }
+            world.mirror.startMirror();
+            world.mirror.awaitEqual();
+            world.startAudits();
+            world.drain();
+            world.source.topics.clear();
+
+            world.mayFail.add(0);
+            atRequest(world, ApiKeys.PRODUCE, 2, () -> {
+                SourceLog log = world.log(0);
+                int leader = log.leader;
+                world.target.elect(log, log.end - 1);
+                log.lead(leader, 1);
+                return fault;
+            });
+            ok(world.operator.push(TOPIC));
+            assertThat(codes(world.awaitPushed())).containsExactly(StatusCode.PUSH_DIFFERS);
+            assertThat(refusal(world.operator.recover(TOPIC))).contains(StatusCode.PUSH_DIFFERS);
         });
     }
 

@@ -124,6 +124,7 @@ final class PushWorld {
             log(partition).appendTransactional(900);
             source.produce(log(partition), 2);
             log(partition).endTransaction(900, partition == 0);
+            source.produce(log(partition));
             source.groups.commit(GROUP, TOPIC, partition, 1, log(partition).epoch);
         }
         mirror.startMirror();
