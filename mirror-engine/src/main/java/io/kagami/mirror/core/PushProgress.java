@@ -38,8 +38,9 @@ public record PushProgress(
      *
      * @param leastOffset the target has no record that a tombstone below this offset has deleted
      * @param mostOffset below it, the target may have a marker where another replica still has a replaced record
+     * @param lastOffset of the replica that has pushed the unconfirmed offsets
      */
-    public record Compaction(long leastOffset, long mostOffset) {}
+    public record Compaction(long leastOffset, long mostOffset, long lastOffset) {}
 
     public PushProgress at(long verified, long confirmed) {
         return new PushProgress(origin, compaction, verified, confirmed, generation, owner, failure);
@@ -57,7 +58,8 @@ public record PushProgress(
     public PushProgress pushedFrom(long compactedOffset) {
         Compaction range = new Compaction(
                 Math.min(compaction.leastOffset(), compactedOffset),
-                Math.max(compaction.mostOffset(), compactedOffset));
+                Math.max(compaction.mostOffset(), compactedOffset),
+                compactedOffset);
         return new PushProgress(origin, range, verifiedOffset, confirmedOffset, generation, owner, failure);
     }
 

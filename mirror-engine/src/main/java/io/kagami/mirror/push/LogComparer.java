@@ -98,6 +98,7 @@ final class LogComparer {
                 log.view().startOffset(),
                 log.lastStableOffset(),
                 log.view().compactedTo(),
+                log.view().removals().endOffset(),
                 from -> Batches.read(log, from, Long.MAX_VALUE, LOCAL_READ_BYTES, ByteBuffer::allocate));
     }
 

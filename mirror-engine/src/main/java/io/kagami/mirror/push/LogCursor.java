@@ -43,6 +43,13 @@ final class LogCursor {
         return record != null && offset < to;
     }
 
+    /** Whether it is on a record with this timestamp and content, at any offset. */
+    boolean hasRecord(RecordCursor other) {
+        return isRecord()
+                && record.timestamp() == other.timestamp()
+                && record.content().equals(other.content());
+    }
+
     RecordCursor record() {
         return record;
     }

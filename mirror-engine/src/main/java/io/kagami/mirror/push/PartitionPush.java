@@ -322,14 +322,16 @@ final class PartitionPush {
             return CompletableFuture.failedFuture(
                     TargetCheck.notYet("the partition's leader has not confirmed these offsets yet"));
         }
-        return context.comparer().step(check.pair(progress()), from, end, bytes).thenApply(result -> {
-            if (result.difference() != null) {
-                fail(result.difference());
-            } else if (from <= Math.max(compared, firstOffset())) {
-                compared = Math.min(confirmed, Math.max(compared, result.nextOffset()));
-            }
-            return result;
-        });
+        return context.comparer()
+                .step(check.pair(progress(), Long.MAX_VALUE), from, end, bytes)
+                .thenApply(result -> {
+                    if (result.difference() != null) {
+                        fail(result.difference());
+                    } else if (from <= Math.max(compared, firstOffset())) {
+                        compared = Math.min(confirmed, Math.max(compared, result.nextOffset()));
+                    }
+                    return result;
+                });
     }
 
     /** Whether a handover has closed the log, and all of it is pushed and compared. */

@@ -230,9 +230,12 @@ final class PushWriter {
 
     void onAppended(Write write, long offset) {
         if (offset != write.offset()) {
-            onFailed(new Refused(
-                    Errors.OFFSET_OUT_OF_RANGE.code(),
-                    "the target has appended offset " + write.offset() + " at " + offset));
+            // A late or lost marker can be harmless, and the comparison names a foreign writer.
+            String reason = "the write for offset " + write.offset() + " has landed at " + offset;
+            onFailed(
+                    write.kind() == Write.Kind.RECORDS && offset < write.offset()
+                            ? new Halt(StatusCode.PUSH_DIFFERS.of(offset, reason))
+                            : new Refused(Errors.OFFSET_OUT_OF_RANGE.code(), reason));
             return;
         }
         inFlight--;

@@ -28,13 +28,25 @@ final class RecordComparison {
      * @param exclusive whether any other producer's batch from there on is a difference
      * @param sparseOffset below it, the target may lack records
      * @param known the push that has written the target's log
+     * @param targetEnd where the push is about to continue, or {@link Long#MAX_VALUE} while it writes
      */
-    record Rules(long producerId, long sharedOffset, boolean exclusive, long sparseOffset, PushProgress known) {
+    record Rules(
+            long producerId,
+            long sharedOffset,
+            boolean exclusive,
+            long sparseOffset,
+            PushProgress known,
+            long targetEnd) {
         static final long NO_PRODUCER = Long.MIN_VALUE;
     }
 
     /** This cluster's log. */
-    record Local(long startOffset, long lastStableOffset, long compactedOffset, LongFunction<Batches> reads) {}
+    record Local(
+            long startOffset,
+            long lastStableOffset,
+            long compactedOffset,
+            long removedOffset,
+            LongFunction<Batches> reads) {}
 
     /**
      * @param equal the records that are equal in both logs
@@ -62,6 +74,9 @@ final class RecordComparison {
     /** By key, the last record that the target lacks, and that another replica may have compacted. */
     private final Map<ByteBuffer, Long> suspects = new HashMap<>();
 
+    /** On the first record that the target does not have yet; null until it is needed. */
+    private LogCursor unpushed;
+
     private long targetRecords;
     private long equal;
     private Notice difference;
@@ -75,10 +90,9 @@ final class RecordComparison {
     Result run(Batches target, long from, long to) {
         long end = Math.min(to, target.nextOffset());
         LogCursor theirs = new LogCursor(offset -> target, from, end);
-        // A new leader can still have records where its predecessor has written fillers.
-        long localStart = Math.max(local.startOffset(), rules.known().origin().fillOffset());
+
         LogCursor ours =
-                new LogCursor(local.reads(), Math.max(from, localStart), Math.min(end, local.lastStableOffset()));
+                new LogCursor(local.reads(), Math.max(from, localStart()), Math.min(end, local.lastStableOffset()));
         while (theirs.offset() < end || ours.offset() < end) {
             boolean onTarget = theirs.offset() <= ours.lastOffset();
             boolean onLocal = ours.offset() <= theirs.lastOffset();
@@ -134,12 +148,12 @@ final class RecordComparison {
             return;
         }
         targetRecords++;
-        if (ours != null
-                && ours.isRecord()
-                && ours.record().timestamp() == theirs.record().timestamp()
-                && ours.record().content().equals(theirs.record().content())) {
+        if (ours != null && ours.hasRecord(theirs.record())) {
             equal++;
-        } else if (ours != null || !copy || offset >= local.lastStableOffset()) {
+        } else if (ours != null
+                || !copy
+                || offset >= local.lastStableOffset()
+                || (pushed && isMisplaced(theirs.record()))) {
             onlyOnTarget.add(theirs.batch());
             differ(
                     offset,
@@ -149,6 +163,32 @@ final class RecordComparison {
         } else if (offset < local.startOffset() && !pushed) {
             onlyOnTarget.add(theirs.batch());
         }
+    }
+
+    /** A new leader can still have records where its predecessor has written fillers. */
+    private long localStart() {
+        return Math.max(local.startOffset(), rules.known().origin().fillOffset());
+    }
+
+    /** Of a pushed record where this cluster has a gap: whether it has taken the place of a marker, rather than been compacted here. */
+    private boolean isMisplaced(RecordCursor record) {
+        long offset = record.offset();
+        // Unconfirmed offsets are not compacted during a push, so only another replica can have had a record there.
+        boolean compactedFurther = local.compactedOffset()
+                > Math.max(offset, rules.known().compaction().lastOffset());
+        boolean removable = offset < localStart()
+                || offset < rules.known().confirmedOffset()
+                || compactedFurther
+                || (record.isTombstone() && offset < local.removedOffset());
+        if (unpushed == null) {
+            unpushed =
+                    new LogCursor(local.reads(), Math.max(rules.targetEnd(), localStart()), local.lastStableOffset());
+            while (!unpushed.isRecord() && unpushed.offset() < Long.MAX_VALUE) {
+                unpushed.next();
+            }
+        }
+        // If the target loses confirmed markers, the next batch lands too low.
+        return !removable || (offset >= localStart() && unpushed.hasRecord(record));
     }
 
     private void checkMissing(RecordCursor record) {

@@ -38,7 +38,7 @@ final class TargetCheck {
         this.target = target;
     }
 
-    LogComparer.Pair pair(PushProgress progress) {
+    LogComparer.Pair pair(PushProgress progress, long targetEnd) {
         long start = progress.origin().startOffset();
         // A handover that was reverted has let the target compact the verified records.
         long compactedThere = target.configs().isCompacted() || context.mirror().compacted(id.topic())
@@ -50,7 +50,12 @@ final class TargetCheck {
                 id,
                 target.topicId(),
                 new RecordComparison.Rules(
-                        target.producerId(), start, true, Math.max(compactedThere, compactedHere), progress));
+                        target.producerId(),
+                        start,
+                        true,
+                        Math.max(compactedThere, compactedHere),
+                        progress,
+                        targetEnd));
     }
 
     /** Fails unless every append is replicated. */
@@ -109,7 +114,7 @@ final class TargetCheck {
         obstacle(id, log, local, progress).ifPresent(cause -> {
             throw new Halt(cause);
         });
-        LogComparer.Pair pair = pair(progress);
+        LogComparer.Pair pair = pair(progress, log.endOffset());
         long floor = Math.max(
                 Math.max(log.startOffset(), local.view().startOffset()),
                 progress.origin().fillOffset());

@@ -32,7 +32,7 @@ final class TargetSurvey {
     /** A smaller start offset is reached with markers if the principal may not delete records. */
     private static final long MARKED_START_MAX = 10_000;
 
-    private static final PushProgress.Compaction UNCOMPACTED = new PushProgress.Compaction(0, 0);
+    private static final PushProgress.Compaction UNCOMPACTED = new PushProgress.Compaction(0, 0, 0);
 
     /**
      * What an earlier mirror or push has left.
@@ -109,7 +109,13 @@ final class TargetSurvey {
         return new LogComparer.Pair(
                 id,
                 target.topicId(),
-                new Rules(history.producerId(), sharedOffset, false, compacted ? sharedOffset : 0, history.known()));
+                new Rules(
+                        history.producerId(),
+                        sharedOffset,
+                        false,
+                        compacted ? sharedOffset : 0,
+                        history.known(),
+                        log.endOffset()));
     }
 
     CompletableFuture<Survey> survey() {
@@ -181,7 +187,7 @@ final class TargetSurvey {
                 log.endOffset(),
                 fills ? local.view().startOffset() : known.origin().fillOffset());
         PushProgress.Compaction compaction =
-                log.isEmpty() ? new PushProgress.Compaction(Long.MAX_VALUE, 0) : known.compaction();
+                log.isEmpty() ? new PushProgress.Compaction(Long.MAX_VALUE, 0, 0) : known.compaction();
         return new PushProgress(
                 origin, compaction, known.verifiedOffset(), log.endOffset(), 0, PushProgress.NO_OWNER, null);
     }

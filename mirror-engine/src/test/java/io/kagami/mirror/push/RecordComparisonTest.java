@@ -34,10 +34,13 @@ class RecordComparisonTest {
 
     @ParameterizedTest
     @CsvSource({
-        // this cluster, the target, shared offset, another replica's compacted offset, fill offset, result
+        // this cluster, the target, shared and confirmed offset, another replica's compacted offset, fill offset,
+        // result
         "ab-c, ab-c, 0, 0, 0, equal",
         "a..c, a--c, 0, 0, 0, equal",
-        "a..c, abbc, 0, 0, 0, equal",
+        "a..c, abbc, 3, 0, 0, equal",
+        "a..c, aa,   0, 0, 0, PUSH_DIFFERS 1",
+        "a.c,  ac,   2, 0, 0, PUSH_DIFFERS 1",
         "abc,  ABc,  2, 0, 0, equal",
         "abc,  ABc,  1, 0, 0, PUSH_FOREIGN_WRITE 1",
         "a.c,  aBc,  0, 0, 0, PUSH_FOREIGN_WRITE 1",
@@ -55,10 +58,16 @@ class RecordComparisonTest {
     void onlyCompactionExplainsADifference(
             String own, String target, long shared, long compacted, long fill, String expected) {
         PushProgress known = new PushProgress(
-                new PushProgress.Origin(0, shared, fill), new PushProgress.Compaction(0, compacted), 0, 0, 0, 0, null);
+                new PushProgress.Origin(0, shared, fill),
+                new PushProgress.Compaction(0, compacted, compacted),
+                0,
+                shared,
+                0,
+                0,
+                null);
         RecordComparison comparison = new RecordComparison(
-                new RecordComparison.Rules(PUSH, shared, true, 0, known),
-                new RecordComparison.Local(0, own.length(), -1, from -> log(own, from)));
+                new RecordComparison.Rules(PUSH, shared, true, 0, known, target.length()),
+                new RecordComparison.Local(0, own.length(), -1, 0, from -> log(own, from)));
 
         Notice difference = comparison.run(log(target, 0), 0, target.length()).difference();
 

@@ -97,7 +97,8 @@ final class PushCodec {
         PushProgress.Origin origin = progress.origin();
         out.int64(origin.commonOffset()).int64(origin.startOffset()).int64(origin.fillOffset());
         out.int64(progress.compaction().leastOffset())
-                .int64(progress.compaction().mostOffset());
+                .int64(progress.compaction().mostOffset())
+                .int64(progress.compaction().lastOffset());
         out.int64(progress.verifiedOffset()).int64(progress.confirmedOffset());
         out.int32(progress.generation()).int32(progress.owner());
         out.list(Stream.ofNullable(progress.failure()).toList(), cause -> out.string(cause.code())
@@ -107,7 +108,7 @@ final class PushCodec {
     private static PushProgress readProgress(ByteReader in) {
         return new PushProgress(
                 new PushProgress.Origin(in.int64(), in.int64(), in.int64()),
-                new PushProgress.Compaction(in.int64(), in.int64()),
+                new PushProgress.Compaction(in.int64(), in.int64(), in.int64()),
                 in.int64(),
                 in.int64(),
                 in.int32(),

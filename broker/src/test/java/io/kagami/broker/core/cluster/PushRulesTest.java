@@ -29,7 +29,7 @@ class PushRulesTest {
     void start() {
         PushProgress start = new PushProgress(
                 new PushProgress.Origin(1, 2, 3),
-                new PushProgress.Compaction(4, 5),
+                new PushProgress.Compaction(4, 5, 11),
                 6,
                 7,
                 0,

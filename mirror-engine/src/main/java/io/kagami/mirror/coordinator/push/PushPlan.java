@@ -149,8 +149,8 @@ final class PushPlan {
                 })
                 .thenCompose(later -> requireQuiet())
                 .thenCompose(quiet -> {
-                    List<Notice> failures = earlier.filter(Push::isActive).flatMap(Push::divergence).stream()
-                            .toList();
+                    List<Notice> failures =
+                            earlier.flatMap(Push::divergence).stream().toList();
                     return failures.isEmpty()
                             ? survey().thenCompose(surveyed -> decide(obstacles()))
                             : decide(failures);
