@@ -5,25 +5,18 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.PortableBatch;
 import io.kagami.protocol.records.RecordBatches;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Comparator;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
-import java.util.PriorityQueue;
-import java.util.Queue;
-import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 
 /** Copies what a {@code read_committed} consumer sees of one partition, up to the last stable offset at the start of the copy. */
@@ -104,7 +97,7 @@ public final class PartitionExport {
         if (batches.isEmpty()) {
             throw new MalformedRecords("the batch is incomplete");
         }
-        Predicate<BatchView> committed = committed(Objects.requireNonNullElse(data.abortedTransactions(), List.of()));
+        CommitFilter filter = new CommitFilter(data.abortedTransactions());
         for (BatchView batch : batches) {
             // Skipped batches are verified too, because the damage could be in the flags that hide them.
             if (!batch.valid()) {
@@ -119,7 +112,7 @@ public final class PartitionExport {
             if (batch.baseOffset() < endOffset && batch.lastOffset() >= endOffset) {
                 return false;
             }
-            Optional<BatchView> copy = committed.test(batch) && batch.lastOffset() < endOffset
+            Optional<BatchView> copy = filter.isCommitted(batch) && batch.lastOffset() < endOffset
                     ? PortableBatch.of(batch, nextOffset, INFLATED_BYTES_MAX)
                     : Optional.empty();
             if (copy.isPresent()) {
@@ -129,23 +122,5 @@ public final class PartitionExport {
             lastEpoch = batch.leaderEpoch();
         }
         return true;
-    }
-
-    /** The consumer's filter for one response. It must see every batch, in order. */
-    private static Predicate<BatchView> committed(List<AbortedTransaction> aborted) {
-        Queue<AbortedTransaction> ahead =
-                new PriorityQueue<>(Comparator.comparingLong(AbortedTransaction::firstOffset));
-        ahead.addAll(aborted);
-        Set<Long> aborting = new HashSet<>();
-        return batch -> {
-            while (!ahead.isEmpty() && ahead.peek().firstOffset() <= batch.lastOffset()) {
-                aborting.add(ahead.remove().producerId());
-            }
-            if (batch.control()) {
-                aborting.remove(batch.producerId());
-                return false;
-            }
-            return !batch.transactional() || !aborting.contains(batch.producerId());
-        };
     }
 }

@@ -1,12 +1,11 @@
 package io.kagami.mirror.push;
 
-import io.kagami.log.AbortedTxn;
 import io.kagami.log.LogSlice;
 import io.kagami.log.core.BatchHeader;
-import io.kagami.log.core.CommitFilter;
 import io.kagami.mirror.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.CommitFilter;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.status.StatusCode;
@@ -18,6 +17,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
 import java.util.function.LongFunction;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 
 /**
  * Consecutive batches of either cluster, with verified checksums.
@@ -37,7 +37,7 @@ record Batches(List<Batch> all, long nextOffset) {
      * @param endOffset the next offset if there is no batch
      * @throws MalformedRecords if a batch is corrupt
      */
-    static Batches of(ByteBuffer bytes, LongFunction<List<AbortedTxn>> abortedBelow, long endOffset) {
+    static Batches of(ByteBuffer bytes, LongFunction<List<AbortedTransaction>> abortedBelow, long endOffset) {
         List<BatchView> views = RecordBatches.of(bytes);
         if (views.isEmpty()) {
             return new Batches(List.of(), endOffset);
@@ -49,7 +49,12 @@ record Batches(List<Batch> all, long nextOffset) {
             if (!view.valid()) {
                 throw new MalformedRecords("the checksum of " + view + " is wrong");
             }
-            all.add(new Batch(view, filter.isVisible(view.bytes(), 0)));
+            // The checksum does not cover the base offset.
+            if (!all.isEmpty()
+                    && view.baseOffset() <= all.get(all.size() - 1).view().lastOffset()) {
+                throw new MalformedRecords(view + " is out of order");
+            }
+            all.add(new Batch(view, filter.isCommitted(view) && BatchHeader.recordCount(view.bytes(), 0) > 0));
         }
         return new Batches(all, nextOffset);
     }
@@ -59,21 +64,31 @@ record Batches(List<Batch> all, long nextOffset) {
      *
      * @param buffers gives a buffer of exactly the size
      */
-    static Batches read(LeaderLog log, long from, long to, int bytesMax, IntFunction<ByteBuffer> buffers) {
-        long end = Math.min(to, log.lastStableOffset());
+    static Batches read(LeaderLog log, long from, int bytesMax, IntFunction<ByteBuffer> buffers) {
+        long end = log.lastStableOffset();
         Optional<LogSlice> found = log.view().read(from, end, bytesMax, true);
         if (found.isEmpty()) {
             return new Batches(List.of(), end);
         }
         try (LogSlice slice = found.get()) {
-            return of(
-                    slice.readInto(buffers.apply(slice.sizeInBytes())),
-                    next -> log.view().abortedIn(from, next),
-                    end);
+            Batches read =
+                    of(slice.readInto(buffers.apply(slice.sizeInBytes())), next -> aborted(log, from, next), end);
+            if (read.nextOffset() <= from || read.nextOffset() > log.view().endOffset()) {
+                throw new MalformedRecords("the batches end at offset " + read.nextOffset());
+            }
+            return read;
         } catch (MalformedRecords e) {
             throw new Halt(StatusCode.PUSH_UNREADABLE.of(from, e.getMessage()));
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+    }
+
+    private static List<AbortedTransaction> aborted(LeaderLog log, long from, long to) {
+        return log.view().abortedIn(from, to).stream()
+                .map(each -> new AbortedTransaction()
+                        .setProducerId(each.producerId())
+                        .setFirstOffset(each.firstOffset()))
+                .toList();
     }
 }

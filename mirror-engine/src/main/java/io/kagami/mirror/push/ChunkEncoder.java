@@ -86,7 +86,7 @@ final class ChunkEncoder {
             return new Chunk(
                     List.of(Write.markers(Write.Kind.DELETED, from, log.view().startOffset())), null, false);
         }
-        return encode(Batches.read(log, from, Long.MAX_VALUE, readBytes, this::input), from, batchBytes);
+        return encode(Batches.read(log, from, readBytes, this::input), from, batchBytes);
     }
 
     Chunk encode(Batches batches, long from, int batchBytes) {

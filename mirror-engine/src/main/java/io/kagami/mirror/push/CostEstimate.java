@@ -20,7 +20,7 @@ final class CostEstimate {
         double holes = (double) (offset - from);
         double runs = Math.min(1, holes);
         for (int left = SAMPLES; offset < end; left--) {
-            Batches sample = Batches.read(log, offset, end, SAMPLE_BYTES, ByteBuffer::allocate);
+            Batches sample = Batches.read(log, offset, SAMPLE_BYTES, ByteBuffer::allocate);
             long next = Math.max(sample.nextOffset(), offset + (end - offset) / left);
             double weight = (double) (next - offset) / (sample.nextOffset() - offset);
             LongSummaryStatistics gaps = gaps(sample, offset);

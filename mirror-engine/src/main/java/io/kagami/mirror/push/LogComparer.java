@@ -23,6 +23,7 @@ import org.apache.kafka.common.Uuid;
 final class LogComparer {
     static final int FETCH_BYTES = 4 << 20;
 
+    private static final int FETCH_BYTES_MIN = 256 << 10;
     private static final int STEPS_AT_ONCE = 8;
     private static final int LOCAL_READ_BYTES = 256 << 10;
     private static final int LOOK_BACK_OFFSETS = 100;
@@ -34,6 +35,9 @@ final class LogComparer {
     private final PushContext context;
     private final RangeReader ranges;
     private final Flow.Gate steps;
+
+    /** Grows only while responses are fast, so that a slow link causes no timeouts. */
+    private int fetchBytes = FETCH_BYTES_MIN;
 
     LogComparer(PushContext context, RangeReader ranges) {
         this.context = context;
@@ -54,42 +58,54 @@ final class LogComparer {
             Pair pair, long from, long to, int bytes, Function<List<BatchView>, CompletionStage<?>> onlyOnTarget) {
         SourceKey key =
                 new SourceKey(pair.id().topic(), pair.targetTopicId(), pair.id().partition());
-        return steps.run(() -> Stages.<RangeReader.Batches>of(
-                        fetched -> ranges.readCommitted(key, from, Math.min(bytes, FETCH_BYTES), fetched))
-                .thenCompose(fetched -> {
-                    if (fetched.throttleMs() > 0) {
-                        return context.flow()
-                                .delay(Math.min(QUOTA_PAUSE_MAX_MS, fetched.throttleMs()))
-                                .thenApply(later -> Result.at(from));
+        return steps.run(() -> fetch(key, from, bytes).thenCompose(fetched -> {
+            if (fetched.throttleMs() > 0) {
+                return context.flow()
+                        .delay(Math.min(QUOTA_PAUSE_MAX_MS, fetched.throttleMs()))
+                        .thenApply(later -> Result.at(from));
+            }
+            // The target's own retention may have deleted what was once mirrored from it.
+            long expired = Math.min(
+                    Math.min(fetched.startOffset(), to),
+                    pair.rules().known().origin().commonOffset());
+            if (expired > from) {
+                return completedFuture(Result.at(expired));
+            }
+            return completedFuture(fetched)
+                    .thenComposeAsync(
+                            batches -> {
+                                RecordComparison comparison = new RecordComparison(pair.rules(), local(pair.id()));
+                                Batches target = Batches.of(
+                                        batches.batches(),
+                                        next -> batches.aborted(),
+                                        batches.startOffset() > from ? batches.startOffset() : to);
+                                if (target.nextOffset() <= from) {
+                                    throw new MalformedRecords(
+                                            "the target has responded with batches below offset " + from);
+                                }
+                                Result result = comparison.run(target, from, to);
+                                return onlyOnTarget
+                                        .apply(comparison.onlyOnTarget())
+                                        .thenApply(taken -> result);
+                            },
+                            context.mirror().pushes().readers())
+                    .whenComplete((result, failure) -> fetched.close());
+        }));
+    }
+
+    private CompletableFuture<RangeReader.Batches> fetch(SourceKey key, long from, int bytes) {
+        long sentAtMs = context.flow().loop().elapsedMs();
+        return Stages.<RangeReader.Batches>of(
+                        result -> ranges.readCommitted(key, from, Math.min(bytes, fetchBytes), result))
+                .whenComplete((fetched, failure) -> {
+                    if (context.flow().loop().elapsedMs() - sentAtMs
+                            > context.mirror().config().fetchTimeoutMs() / 4) {
+                        fetchBytes = Math.max(FETCH_BYTES_MIN, fetchBytes / 2);
+                    } else if (failure == null) {
+                        fetchBytes = Math.max(fetchBytes, (int)
+                                Math.min(FETCH_BYTES, 2L * fetched.batches().remaining()));
                     }
-                    // The target's own retention may have deleted what was once mirrored from it.
-                    long expired = Math.min(
-                            Math.min(fetched.startOffset(), to),
-                            pair.rules().known().origin().commonOffset());
-                    if (expired > from) {
-                        return completedFuture(Result.at(expired));
-                    }
-                    return completedFuture(fetched)
-                            .thenComposeAsync(
-                                    batches -> {
-                                        RecordComparison comparison =
-                                                new RecordComparison(pair.rules(), local(pair.id()));
-                                        Batches target = Batches.of(
-                                                batches.batches(),
-                                                next -> batches.aborted(),
-                                                batches.startOffset() > from ? batches.startOffset() : to);
-                                        if (target.nextOffset() <= from) {
-                                            throw new MalformedRecords(
-                                                    "the target has responded with batches below offset " + from);
-                                        }
-                                        Result result = comparison.run(target, from, to);
-                                        return onlyOnTarget
-                                                .apply(comparison.onlyOnTarget())
-                                                .thenApply(taken -> result);
-                                    },
-                                    context.mirror().pushes().readers())
-                            .whenComplete((result, failure) -> fetched.close());
-                }));
+                });
     }
 
     private RecordComparison.Local local(MirrorPartition id) {
@@ -99,7 +115,7 @@ final class LogComparer {
                 log.lastStableOffset(),
                 log.view().compactedTo(),
                 log.view().removals().endOffset(),
-                from -> Batches.read(log, from, Long.MAX_VALUE, LOCAL_READ_BYTES, ByteBuffer::allocate));
+                from -> Batches.read(log, from, LOCAL_READ_BYTES, ByteBuffer::allocate));
     }
 
     /** Ends at the first difference. */

@@ -112,10 +112,7 @@ public final class PushLeader implements PushCalls {
                 .push()
                 .publish(
                         parts.stream().collect(Collectors.groupingBy(PartitionPush::state, Collectors.counting())),
-                        parts.stream()
-                                .filter(part -> part.state() != PushState.PAUSED)
-                                .map(PartitionPush::sampleLag)
-                                .reduce(LagMeters.Lag::plus));
+                        parts.stream().map(PartitionPush::sampleLag).reduce(LagMeters.Lag::plus));
         if (timer == null) {
             context.trim();
         }

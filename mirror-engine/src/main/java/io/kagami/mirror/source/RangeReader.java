@@ -1,6 +1,5 @@
 package io.kagami.mirror.source;
 
-import io.kagami.log.AbortedTxn;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Texts;
@@ -16,8 +15,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -42,14 +41,14 @@ public final class RangeReader {
      *
      * @param startOffset the source's log start offset; it is exact only if it is above the requested offset
      * @param batches empty if the log starts above the requested offset, has no batch from there on, or a quota held them back
-     * @param aborted empty unless the read was {@code read_committed}
+     * @param aborted null or empty unless the read was {@code read_committed}
      */
     public record Batches(
             long startOffset,
             long highWatermark,
             ByteBuffer batches,
             int throttleMs,
-            List<AbortedTxn> aborted,
+            List<AbortedTransaction> aborted,
             Runnable release)
             implements AutoCloseable {
         static Batches none(long startOffset, int throttleMs) {
@@ -131,7 +130,12 @@ public final class RangeReader {
         if (error == Errors.NONE && data != null && RecordSlices.of(data).hasRemaining()) {
             if (!read.result()
                     .complete(new Batches(
-                            -1, data.highWatermark(), RecordSlices.of(data), 0, aborted(data), reply::close))) {
+                            -1,
+                            data.highWatermark(),
+                            RecordSlices.of(data),
+                            0,
+                            data.abortedTransactions(),
+                            reply::close))) {
                 reply.close();
             }
             return;
@@ -153,13 +157,6 @@ public final class RangeReader {
         } else {
             probe(read);
         }
-    }
-
-    private static List<AbortedTxn> aborted(PartitionData data) {
-        return Stream.ofNullable(data.abortedTransactions())
-                .flatMap(List::stream)
-                .map(each -> new AbortedTxn(each.producerId(), each.firstOffset(), Long.MAX_VALUE))
-                .toList();
     }
 
     /** An empty response below the high watermark is a hole at the end of a compacted log, or a failure of tiered storage. The probe tells them apart. */

@@ -3,7 +3,6 @@ package io.kagami.mirror.push;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.log.AbortedTxn;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.MalformedRecords;
@@ -19,6 +18,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.header.Header;
 import org.apache.kafka.common.header.internals.RecordHeader;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.CompressionType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -36,7 +36,7 @@ class ChunkEncoderTest {
         for (int seed = 0; seed < 300; seed++) {
             Random random = new Random(seed);
             ByteBuffer log = ByteBuffer.allocate(1 << 20);
-            List<AbortedTxn> aborted = new ArrayList<>();
+            List<AbortedTransaction> aborted = new ArrayList<>();
             NavigableMap<Long, SimpleRecord> visible = new TreeMap<>();
             long end = 0;
             CompressionType codec = CompressionType.forId(seed % 5);
@@ -56,7 +56,7 @@ class ChunkEncoderTest {
             CompressionType codec,
             long from,
             ByteBuffer log,
-            List<AbortedTxn> aborted,
+            List<AbortedTransaction> aborted,
             Map<Long, SimpleRecord> visible) {
         int kind = random.nextInt(16);
         byte magic = (byte) (codec == CompressionType.ZSTD ? 2 : Math.min(kind, 2));
@@ -85,7 +85,7 @@ class ChunkEncoderTest {
         MemoryRecords batch = builder.build();
         log.put(batch.buffer());
         if (kind == 2) {
-            aborted.add(new AbortedTxn(9, from, offset));
+            aborted.add(new AbortedTransaction().setProducerId(9).setFirstOffset(from));
         } else {
             batch.records().forEach(record -> visible.put(record.offset(), new SimpleRecord(record)));
         }
@@ -168,5 +168,17 @@ class ChunkEncoderTest {
         assertThat(append(encoder.fill(7, 10, 1_000_000).writes().get(0), target))
                 .isEqualTo(3);
         assertThat(target).containsOnlyKeys(7L, 8L, 9L);
+    }
+
+    @Test
+    void aCorruptBaseOffsetHidesNoRecord() {
+        ByteBuffer log = ByteBuffer.allocate(1024);
+        IntStream.of(4, 1, 6)
+                .forEach(offset -> log.put(new BatchBuilder(Codec.NONE)
+                        .baseOffset(offset)
+                        .append(1, null, new byte[1])
+                        .build()));
+
+        assertThatThrownBy(() -> Batches.of(log.flip(), next -> List.of(), 7)).isInstanceOf(MalformedRecords.class);
     }
 }

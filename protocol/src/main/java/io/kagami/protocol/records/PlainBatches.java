@@ -91,10 +91,14 @@ public final class PlainBatches {
 
     /** Makes a batch of format 2 one of this idempotent producer in epoch 0, in place. The caller must have verified its old checksum. */
     public static ByteBuffer stamp(ByteBuffer batch, long producerId, int sequence) {
-        batch.putLong(0, 0)
-                .putInt(LEADER_EPOCH_AT, -1)
+        return withOrigin(batch.putLong(0, 0), -1, producerId, (short) 0, sequence);
+    }
+
+    static ByteBuffer withOrigin(
+            ByteBuffer batch, int leaderEpoch, long producerId, short producerEpoch, int sequence) {
+        batch.putInt(LEADER_EPOCH_AT, leaderEpoch)
                 .putLong(PRODUCER_ID_AT, producerId)
-                .putShort(PRODUCER_EPOCH_AT, (short) 0);
+                .putShort(PRODUCER_EPOCH_AT, producerEpoch);
         return withoutTransaction(batch, sequence);
     }
 

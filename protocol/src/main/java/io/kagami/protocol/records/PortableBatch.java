@@ -15,12 +15,6 @@ import org.apache.kafka.common.utils.Utils;
  * above their leader's epoch, and a producer whose id collides with a stored one can have its records discarded as duplicates.
  */
 public final class PortableBatch {
-    private static final int LEADER_EPOCH_AT = 12;
-    private static final int ATTRIBUTES_AT = 21;
-    private static final int PRODUCER_ID_AT = 43;
-    private static final int PRODUCER_EPOCH_AT = 51;
-    private static final int COUNT_AT = 57;
-    private static final int TRANSACTIONAL = 0x10;
 
     private PortableBatch() {}
 
@@ -50,15 +44,12 @@ public final class PortableBatch {
 
     /** For format version 2 only. */
     public static int recordCount(BatchView batch) {
-        return batch.bytes().getInt(COUNT_AT);
+        return batch.bytes().getInt(BatchRecords.COUNT_AT);
     }
 
     private static BatchView withoutOrigin(ByteBuffer batch) {
-        batch.putInt(LEADER_EPOCH_AT, 0)
-                .putShort(ATTRIBUTES_AT, (short) (batch.getShort(ATTRIBUTES_AT) & ~TRANSACTIONAL))
-                .putLong(PRODUCER_ID_AT, RecordBatch.NO_PRODUCER_ID)
-                .putShort(PRODUCER_EPOCH_AT, RecordBatch.NO_PRODUCER_EPOCH);
-        return RecordBatches.of(BatchBuilder.withSequence(batch, RecordBatch.NO_SEQUENCE))
+        return RecordBatches.of(PlainBatches.withOrigin(
+                        batch, 0, RecordBatch.NO_PRODUCER_ID, RecordBatch.NO_PRODUCER_EPOCH, RecordBatch.NO_SEQUENCE))
                 .get(0);
     }
 
