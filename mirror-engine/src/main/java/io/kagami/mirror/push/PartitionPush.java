@@ -59,6 +59,7 @@ final class PartitionPush {
     private long fenceMs = Long.MIN_VALUE;
     private long retryAtMs = Long.MIN_VALUE;
     private long compareUntilMs = Long.MIN_VALUE;
+    private long collidedAt = -1;
     private int retries;
 
     /** The {@link Push#index} at which the running round began, or -1. */
@@ -253,6 +254,15 @@ final class PartitionPush {
         retries = 0;
         retrying = null;
         lag.onConfirmed(write);
+    }
+
+    /** The batches behind the first collision are not appended either. */
+    void onCollision(long offset) {
+        collidedAt = collidedAt < confirmed ? offset : Math.min(collidedAt, offset);
+    }
+
+    long collidedAt() {
+        return collidedAt;
     }
 
     void onUnanswered() {

@@ -225,7 +225,11 @@ final class PushConnection {
                 sent.writer().at().topic());
         if (response.logAppendTimeMs() >= 0) {
             // The response to a duplicate has a time too, so the comparison that follows decides.
-            throw new Refused(Errors.INVALID_TIMESTAMP.code(), "the target has reported a log append time");
+            if (response.baseOffset() < sent.write().offset()) {
+                sent.writer().onCollision(sent.write());
+            }
+            throw new Refused(
+                    Errors.INVALID_TIMESTAMP.code(), "the target has reported a duplicate, or a log append time");
         }
         return response.baseOffset();
     }
@@ -237,6 +241,7 @@ final class PushConnection {
             At at = each.writer().at();
             WritableTxnMarker abort = new WritableTxnMarker()
                     .setProducerId(each.writer().target().producerId())
+                    .setProducerEpoch(each.writer().producerEpoch())
                     .setCoordinatorEpoch(each.writer().generation())
                     .setTransactionResult(false)
                     .setTopics(List.of(new WritableTxnMarkerTopic()

@@ -39,6 +39,9 @@ final class PushWriter {
     private final PushContext context;
     private final PartitionPush owner;
     private final int generation;
+    /** Raised only after {@link #onCollision}, because a new epoch does not recognize a late batch as a duplicate. */
+    private final short producerEpoch;
+
     private final int broker;
 
     private final Checked checked;
@@ -80,7 +83,10 @@ final class PushWriter {
         this.fillOffset =
                 log.endOffset() < claim.origin().fillOffset() ? claim.origin().fillOffset() : 0;
         this.readOffset = log.endOffset();
-        this.sequence = log.nextSequence(owner.target().producerId());
+        TargetLog.Producer producer = log.producer(owner.target().producerId());
+        boolean collides = owner.collidedAt() == log.endOffset();
+        this.producerEpoch = (short) (producer.epoch() + (collides ? 1 : 0));
+        this.sequence = collides ? 0 : (producer.lastSequence() + 1) & Integer.MAX_VALUE;
     }
 
     At at() {
@@ -89,6 +95,10 @@ final class PushWriter {
 
     Push.Target target() {
         return owner.target();
+    }
+
+    short producerEpoch() {
+        return producerEpoch;
     }
 
     int generation() {
@@ -219,7 +229,7 @@ final class PushWriter {
         forgottenAtMs = Math.min(nowMs, timestamp) + target().producerExpiryMs() / 2;
         inFlight++;
         if (!write.isMarkers()) {
-            PlainBatches.stamp(write.batch(), target().producerId(), sequence);
+            PlainBatches.stamp(write.batch(), target().producerId(), producerEpoch, sequence);
             sequence = (int) ((sequence + write.count()) & Integer.MAX_VALUE);
         } else if (write.count() > markersMax) {
             queued.addFirst(Write.markers(write.kind(), write.offset() + markersMax, write.endOffset()));
@@ -247,6 +257,14 @@ final class PushWriter {
         }
         pump();
         endIfDrained();
+    }
+
+    /**
+     * The target has taken the batch for a duplicate of an earlier one. Sequences restart when a producer expires, but another replica can still
+     * remember the old ones, and would then discard this batch every time.
+     */
+    void onCollision(Write write) {
+        owner.onCollision(write.offset());
     }
 
     void onFailed(Throwable cause) {

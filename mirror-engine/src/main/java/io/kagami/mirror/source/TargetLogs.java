@@ -168,6 +168,7 @@ public final class TargetLogs {
                 return partition.activeProducers().stream()
                         .map(each -> new TargetLog.Producer(
                                 each.producerId(),
+                                each.producerEpoch(),
                                 each.lastSequence(),
                                 each.lastTimestamp(),
                                 each.currentTxnStartOffset() >= 0))

@@ -18,17 +18,17 @@ public record TargetLog(
     public static final TargetLog NEW = new TargetLog(-1, 0, 0, 0, 0, List.of());
 
     /** @param lastSequence -1 if it has written only markers */
-    public record Producer(long id, int lastSequence, long lastTimestampMs, boolean inTransaction) {}
+    public record Producer(long id, int epoch, int lastSequence, long lastTimestampMs, boolean inTransaction) {}
 
     public boolean isEmpty() {
         return startOffset == endOffset;
     }
 
-    public int nextSequence(long producerId) {
+    /** A producer that the partition does not know begins in epoch 0. */
+    public Producer producer(long id) {
         return producers.stream()
-                .filter(producer -> producer.id() == producerId)
-                .mapToInt(producer -> (producer.lastSequence() + 1) & Integer.MAX_VALUE)
+                .filter(producer -> producer.id() == id)
                 .findAny()
-                .orElse(0);
+                .orElse(new Producer(id, 0, -1, -1, false));
     }
 }

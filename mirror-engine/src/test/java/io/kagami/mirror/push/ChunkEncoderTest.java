@@ -121,7 +121,7 @@ class ChunkEncoderTest {
     }
 
     private static long append(Write write, Map<Long, SimpleRecord> target) {
-        RecordBatch batch = MemoryRecords.readableRecords(PlainBatches.stamp(write.batch(), 5, 8))
+        RecordBatch batch = MemoryRecords.readableRecords(PlainBatches.stamp(write.batch(), 5, (short) 0, 8))
                 .firstBatch();
         batch.ensureValid();
         assertThat(List.<Object>of(

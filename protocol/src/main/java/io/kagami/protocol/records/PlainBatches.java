@@ -89,9 +89,9 @@ public final class PlainBatches {
         return bytes.buffer().flip();
     }
 
-    /** Makes a batch of format 2 one of this idempotent producer in epoch 0, in place. The caller must have verified its old checksum. */
-    public static ByteBuffer stamp(ByteBuffer batch, long producerId, int sequence) {
-        return withOrigin(batch.putLong(0, 0), -1, producerId, (short) 0, sequence);
+    /** Makes a batch of format 2 one of this idempotent producer, in place. The caller must have verified its old checksum. */
+    public static ByteBuffer stamp(ByteBuffer batch, long producerId, short producerEpoch, int sequence) {
+        return withOrigin(batch.putLong(0, 0), -1, producerId, producerEpoch, sequence);
     }
 
     static ByteBuffer withOrigin(

@@ -4,11 +4,14 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.push.PushWorld.GROUP;
 import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
 import static io.kagami.sim.push.PushWorld.TOPIC;
+import static io.kagami.sim.push.PushWorld.codes;
 import static io.kagami.sim.push.PushWorld.refusal;
 import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Applications;
@@ -136,6 +139,84 @@ class HandoverTest {
             ok(world.operator.resume(TOPIC));
             world.applications.leave(GROUP);
             world.handOver();
+        });
+    }
+
+    @Test
+    void oneBlockedTopicKeepsAllOnKagami() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.applications.admin.createTopic("u", 1, 1, Map.of());
+            ok(world.operator.push("u"));
+            Applications.Transaction open = world.applications.begin("open", "u", 0);
+
+            assertThat(world.operator.handOver("all", 5_000).topics())
+                    .hasSize(2)
+                    .allMatch(topic -> topic.causes().get(0).is(StatusCode.NOT_HANDED_OVER));
+            world.requireWritable();
+            world.applications.end(open, true);
+            assertThat(ok(world.operator.handOver("all", HANDOVER_MS)).topics()).hasSize(2);
+        });
+    }
+
+    @Test
+    void aGroupThatStayedOnTheTargetIsNotRewound() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.source.groups.active.add(GROUP);
+            world.source.groups.commit(GROUP, TOPIC, 0, world.log(0).end, -1);
+
+            assertThat(codes(ok(world.operator.handOver(TOPIC, HANDOVER_MS))))
+                    .contains(StatusCode.HANDOVER_KEEPS_OFFSETS);
+            assertThat(world.source
+                            .groups
+                            .committed
+                            .get(GROUP)
+                            .get(new At(TOPIC, 0))
+                            .offset())
+                    .isEqualTo(world.log(0).end);
+        });
+    }
+
+    @Test
+    void aFailoverNeedsForceUntilTheRecordsAreCopiedBack() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            var handover = world.operator.async(() -> world.operator.handOver(TOPIC, HANDOVER_MS));
+            world.source.links().forEach(link -> link.delay(200, 0));
+            world.mirror.await("the standby", () -> world.mirror.topic(TOPIC).mirrored());
+            world.source.stopAll();
+            ok(handover.join());
+            ok(world.operator.pause(TOPIC));
+            world.mirror.run(2_000);
+            assertThat(refusal(world.operator.stop(TOPIC))).containsExactly(StatusCode.STOP_OF_COPY_BACK);
+
+            world.source.startAll();
+            ok(world.operator.resume(TOPIC));
+            world.mirror.await(
+                    "the end of the mark",
+                    () -> world.mirror.topic(TOPIC).permits().isEmpty());
+            world.source.stopAll();
+            ok(world.operator.stop(TOPIC));
+        });
+    }
+
+    @Test
+    void aTargetThatIsLostAfterTheDecisionCostsNoRecord() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            long end = world.log(0).end;
+            var handover = world.operator.async(() -> world.operator.handOver(TOPIC, HANDOVER_MS));
+            world.source.links().forEach(link -> link.delay(200, 0));
+            world.mirror.await(
+                    "the decision", () -> world.mirror.topic(TOPIC).push().stage() == Push.Stage.HANDED_OVER);
+            world.source.stopAll();
+
+            assertThat(refusal(handover.join())).containsExactly(StatusCode.HANDOVER_PENDING);
+            assertThat(refusal(world.operator.stop(TOPIC))).containsExactly(StatusCode.HANDOVER_PENDING);
+            ok(world.operator.push(TOPIC, Permit.OFF, Permit.FORCE));
+            assertThat(world.mirror.log(TOPIC, 0).end()).isEqualTo(end);
+            world.requireWritable();
         });
     }
 

@@ -25,14 +25,17 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A running push. The static scenarios also serve {@link PushMutantsTest}. */
 class PushTest {
@@ -237,6 +240,76 @@ class PushTest {
             world.requireConfigsRestored();
             ok(world.operator.push(TOPIC));
             world.handOver();
+        });
+    }
+
+    /** Without batches in between, the target still remembers sequence 0 from the start of the push, as a replica can after an expiry. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theSequenceWrapsAround(boolean collides) {
+        simulate(world -> {
+            SimpleRecord record = new SimpleRecord(world.source.env.wallMs(), new byte[1]);
+            world.createLocalTopic(0);
+            ok(world.operator.push(TOPIC));
+            pushSingly(world, record, collides ? 1 : 8);
+            ok(world.operator.pause(TOPIC));
+            world.writer.produce(0, Compression.NONE, record);
+            long producerId = world.mirror.topic(TOPIC).push().target().producerId();
+            SourceLog log = world.log(0);
+            log.put(MemoryRecords.withIdempotentRecords(
+                    log.end, Compression.NONE, producerId, (short) 0, Integer.MAX_VALUE - 2, log.epoch, record));
+            ok(world.operator.resume(TOPIC));
+            world.awaitPushed();
+
+            pushSingly(world, record, 5);
+            world.writer.transact(0, false);
+
+            assertThat(world.awaitPushed()).isEmpty();
+            assertThat((int) log.history.lastEntry().getValue().decode().producerEpoch())
+                    .isEqualTo(collides ? 1 : 0);
+        });
+    }
+
+    private static void pushSingly(PushWorld world, SimpleRecord record, int batches) {
+        for (int i = 0; i < batches; i++) {
+            world.writer.produce(0, Compression.NONE, record);
+            world.awaitPushed();
+        }
+    }
+
+    @Test
+    void aDeniedWriteNeedsARecoverAndNoNewTopic() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.mayFail.add(0);
+            world.target.deny(ResourceType.TOPIC, AclOperation.WRITE);
+            world.writer.produce(0);
+            assertThat(codes(world.awaitPushed())).containsExactly(StatusCode.PUSH_DENIED);
+            world.target.allowAll();
+
+            assertThat(refusal(world.operator.push(TOPIC, Permit.RECREATE))).containsExactly(StatusCode.PUSH_DENIED);
+            ok(world.operator.recover(TOPIC));
+            assertThat(world.awaitPushed()).isEmpty();
+        });
+    }
+
+    @Test
+    void historyThatTheOldSourceHasDeletedIsNoDifference() {
+        simulate(world -> {
+            world.mirrorTopic();
+            world.drain();
+            world.log(0).trim(world.log(0).end);
+            world.writer.write(6);
+            assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.PUSH_HISTORY_DELETED);
+            ok(world.operator.pause(TOPIC));
+            world.mirror.crash(false);
+
+            assertThat(world.operator
+                            .cli("mirrors", "verify", MirrorWorld.MIRROR)
+                            .exitCode())
+                    .isZero();
+            ok(world.operator.resume(TOPIC));
+            ok(world.operator.handOver(TOPIC, HANDOVER_MS));
         });
     }
 
