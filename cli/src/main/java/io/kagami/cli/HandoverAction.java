@@ -27,10 +27,7 @@ final class HandoverAction extends OperationAction {
             description = "How long to wait, such as 5m (default: 60s).")
     private Duration timeout = Duration.ofSeconds(60);
 
-    @Option(
-            names = "--force",
-            description =
-                    "Do not wait for group members, skip groups that cannot be committed, and accept a shorter retention on the target. May delete data.")
+    @Option(names = "--force", description = "Do not wait for group members, and skip groups that cannot be committed.")
     private boolean force;
 
     HandoverAction(Screen screen, Clusters clusters) {

@@ -371,7 +371,7 @@ public enum StatusCode {
             "the target's own records are salvaged, and then its topic is deleted and created again, because {reason}"),
     PUSH_SALVAGED("what only the target had is in salvage files (records: {records})", Remedy.READ_LEDGER),
     PUSH_ADDS_PARTITIONS("the target's topic grows from {target} to {partitions} partitions"),
-    PUSH_BACKLOG("{offsets} offsets are to be pushed, about {megabytes} MB"),
+    PUSH_BACKLOG("offsets to push: {offsets}, with about {megabytes} MB"),
     PUSH_ADVANCES(
             "{offsets} offsets below the log start are filled and deleted on the target, which costs it about {seconds} s of CPU time and {megabytes} MB; keep its consumers away until then"),
     PUSH_HOLES(
@@ -437,7 +437,7 @@ public enum StatusCode {
     HANDOVER_SKIPS_GROUPS(
             "the offsets of the groups {groups} are not committed on the target, because the mirror's filters exclude them"),
     HANDOVER_DELETES(
-            "the target's {configs} would delete records that this cluster keeps, on both clusters; remove that from topic.properties.exclude, or use --force"),
+            "the target's {configs} would delete records that this cluster keeps, on both clusters; remove that from topic.properties.exclude, or set the target's original value on this cluster"),
     HANDOVER_CANCELLED("the topic was not handed over, and is writable on this cluster<: {reason}>"),
     HANDOVER_OFFSETS_DIFFER("the groups {groups} have other offsets on the target than on this cluster"),
     STOP_OF_COPY_BACK(

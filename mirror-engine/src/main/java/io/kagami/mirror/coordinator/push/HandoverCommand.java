@@ -98,12 +98,7 @@ final class HandoverCommand implements Runnable {
                         .map(StatusCode.EXCLUDED_BY_RULE::of))
                 .or(() -> PushResults.naming(
                                 StatusCode.HANDOVER_DELETES,
-                                force
-                                        ? List.of()
-                                        : topic.push()
-                                                .target()
-                                                .configs()
-                                                .shorterRetention(peers.localConfigs(topic.name())))
+                                topic.push().target().configs().shorterRetention(peers.localConfigs(topic.name())))
                         .findAny());
     }
 
