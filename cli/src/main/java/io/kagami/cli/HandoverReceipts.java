@@ -53,8 +53,7 @@ final class HandoverReceipts {
                 + (times.size() == 1 ? " at " : " between " + times.first() + " and ") + times.last() + ": "
                 + TopicNotes.names(topics));
         lines.addAll(notes.lines("  "));
-        lines.add(
-                "The visible records and the end offsets were equal on both clusters. --json lists the group offsets.");
+        lines.add("The target had every visible record, and the same end offsets. --json lists the group offsets.");
         return lines;
     }
 }

@@ -24,7 +24,7 @@ public interface PushCalls {
     /**
      * @param start the progress that a push would begin with
      * @param obstacle why the target's log cannot be continued, or null
-     * @param lacksHistory whether the target has deleted mirrored records that this cluster still has
+     * @param lacksHistory whether the target has deleted mirrored records that have expired here
      */
     record Survey(PushProgress start, PushCost cost, Notice obstacle, boolean lacksHistory) {}
 

@@ -24,15 +24,19 @@ final class PushWriter {
     static final int IN_FLIGHT_MAX = 5;
 
     /** This cluster's log as it was when the target was checked. */
-    record Checked(int leaderEpoch, long removedOffset) {
+    record Checked(int leaderEpoch, long removedOffset, long startOffset) {
         static Checked of(LeaderLog log) {
-            return new Checked(log.leaderEpoch(), log.view().removals().endOffset());
+            return new Checked(
+                    log.leaderEpoch(),
+                    log.view().removals().endOffset(),
+                    log.view().startOffset());
         }
 
-        /** A new epoch can follow a loss of records, and a compaction that began before the push can remove tombstones ahead of it. */
+        /** A new epoch can follow a loss of records. A deletion, or a compaction that began before the push, can remove tombstones ahead of it. */
         boolean covers(LeaderLog log, long fromOffset) {
             return log.leaderEpoch() == leaderEpoch
-                    && log.view().removals().endOffset() <= Math.max(removedOffset, fromOffset);
+                    && log.view().removals().endOffset() <= Math.max(removedOffset, fromOffset)
+                    && log.view().startOffset() <= Math.max(startOffset, fromOffset);
         }
     }
 

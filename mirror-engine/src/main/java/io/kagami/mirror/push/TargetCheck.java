@@ -15,7 +15,6 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -111,15 +110,18 @@ final class TargetCheck {
                 && log.endOffset() <= local.view().endOffset()) {
             throw notYet("the target's end offset " + log.endOffset() + " is not stable on this cluster yet");
         }
-        obstacle(id, log, local, progress).ifPresent(cause -> {
-            throw new Halt(cause);
-        });
+        Deletions deletions = Deletions.of(context.mirror(), id);
         LogComparer.Pair pair = pair(progress, log.endOffset());
         long floor = Math.max(
                 Math.max(log.startOffset(), local.view().startOffset()),
                 progress.origin().fillOffset());
-        return context.comparer()
-                .lookBack(pair, floor, confirmed)
+        return context.read(id, now -> deletions.obstacle(log, now, progress))
+                .thenCompose(obstacle -> {
+                    if (obstacle.isPresent()) {
+                        throw new Halt(obstacle.get());
+                    }
+                    return context.comparer().lookBack(pair, floor, confirmed);
+                })
                 .thenCompose(before -> before.difference() != null
                         ? completedFuture(before)
                         : context.comparer().range(pair, confirmed, log.endOffset()))
@@ -134,22 +136,5 @@ final class TargetCheck {
 
     static Notice longer(TargetLog log, LeaderLog local) {
         return StatusCode.PUSH_DIFFERS.of(local.lastStableOffset(), "its log continues to offset " + log.endOffset());
-    }
-
-    /** What the offsets alone show: that the target has deleted pushed records, or would keep deleted keys. */
-    static Optional<Notice> obstacle(MirrorPartition id, TargetLog log, LeaderLog local, PushProgress progress) {
-        PushProgress.Origin origin = progress.origin();
-        long needed = Math.max(local.view().startOffset(), Math.max(origin.commonOffset(), origin.fillOffset()));
-        if (log.startOffset() > needed) {
-            return Optional.of(
-                    StatusCode.PUSH_DIFFERS.of(needed, "it has deleted the records below offset " + log.startOffset()));
-        }
-        boolean hasRecords = log.endOffset() > Math.max(log.startOffset(), origin.fillOffset());
-        return hasRecords
-                        && local.view().removals().endOffset()
-                                > Math.max(
-                                        log.endOffset(), progress.compaction().leastOffset())
-                ? Optional.of(StatusCode.PUSH_TOMBSTONES_GONE.of(id.partition()))
-                : Optional.empty();
     }
 }

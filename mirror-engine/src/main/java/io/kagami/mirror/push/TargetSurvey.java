@@ -163,6 +163,7 @@ final class TargetSurvey {
     }
 
     private CompletableFuture<Survey> result(History history, Notice difference) {
+        Deletions deletions = Deletions.of(context.mirror(), id);
         return context.read(id, local -> {
             PushProgress start = start(history.known(), local);
             Notice tail = difference == null && log.endOffset() > local.lastStableOffset()
@@ -170,7 +171,7 @@ final class TargetSurvey {
                     : difference;
             Notice obstacle = tail != null
                     ? StatusCode.PUSH_TAIL.of(id.partition()).with("detail", tail.cause())
-                    : TargetCheck.obstacle(id, log, local, start).orElse(null);
+                    : deletions.obstacle(log, local, start).orElse(null);
             return new Survey(
                     start,
                     obstacle == null ? CostEstimate.of(local, start.origin()) : PushCost.NONE,

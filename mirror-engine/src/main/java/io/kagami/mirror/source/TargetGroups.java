@@ -3,6 +3,7 @@ package io.kagami.mirror.source;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Flow;
+import io.kagami.mirror.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
@@ -13,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
+import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -51,7 +54,7 @@ public final class TargetGroups {
                 .thenCompose(node -> client.send(node.id(), request, versionMax, type)));
     }
 
-    public CompletableFuture<Boolean> mayCommit(String group) {
+    private CompletableFuture<DescribeGroupsResponseData.DescribedGroup> describe(String group) {
         DescribeGroupsRequestData request =
                 new DescribeGroupsRequestData().setGroups(List.of(group)).setIncludeAuthorizedOperations(true);
         return send(group, request, DESCRIBE_VERSION_MAX, DescribeGroupsResponseData.class)
@@ -59,8 +62,28 @@ public final class TargetGroups {
                     DescribeGroupsResponseData.DescribedGroup described =
                             response.groups().get(0);
                     Errors.forCode(described.errorCode()).maybeThrow();
-                    return TargetClient.allows(described.authorizedOperations(), AclOperation.READ);
-                })
+                    return described;
+                });
+    }
+
+    /** DescribeGroups shows only classic groups. */
+    public CompletableFuture<Boolean> hasMembers(String group) {
+        ConsumerGroupDescribeRequestData request = new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group));
+        return describe(group)
+                .thenCompose(classic -> !classic.members().isEmpty()
+                        ? completedFuture(true)
+                        : send(group, request, Short.MAX_VALUE, ConsumerGroupDescribeResponseData.class)
+                                .thenApply(response ->
+                                        !response.groups().get(0).members().isEmpty()))
+                // The plan names a missing ACL, and a release without the API has no such groups.
+                .exceptionallyCompose(failure -> Causes.of(failure) instanceof Halt || isRefusal(Causes.of(failure))
+                        ? completedFuture(false)
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    public CompletableFuture<Boolean> mayCommit(String group) {
+        return describe(group)
+                .thenApply(described -> TargetClient.allows(described.authorizedOperations(), AclOperation.READ))
                 .exceptionallyCompose(failure -> isRefusal(Causes.of(failure))
                         ? completedFuture(false)
                         : CompletableFuture.failedFuture(failure));

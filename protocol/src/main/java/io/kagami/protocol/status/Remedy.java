@@ -98,8 +98,9 @@ public enum Remedy {
     EXPORT("Copy the topic with kagami storage export, and push from there"),
     ALLOW_ON_TARGET("Add these ACLs on the target", "recover {mirror} --topics {topic}"),
     STOP_WRITERS("Stop them, and let their transactions end"),
+    DELETE_OLDER("If they must not return, delete them on the target with kafka-delete-records.sh"),
     PUSH_AGAIN("Use kagami mirrors recover to push those offsets again", "recover {mirror} --topics {topic}"),
-    PUSH_FIRST("Use kagami mirrors push first"),
+    DESCRIBE_PUSHES("See kagami mirrors describe for the pushed topics"),
     END_PUSH("Hand it over, or end the push with kagami mirrors push and --off"),
     HAND_OVER_AGAIN("Fix the cause, then repeat the handover, if necessary with a longer --timeout"),
     AWAIT_HANDOVER(

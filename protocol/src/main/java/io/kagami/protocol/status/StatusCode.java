@@ -375,19 +375,21 @@ public enum StatusCode {
     PUSH_ADVANCES(
             "{offsets} offsets below the log start are filled and deleted on the target, which costs it about {seconds} s of CPU time and {megabytes} MB; keep its consumers away until then"),
     PUSH_HOLES(
-            "about {offsets} offsets without a visible record, in {runs} runs, become transaction markers, which costs the target"
+            "about {offsets} offsets without a visible record (runs: {runs}) become transaction markers, which costs the target"
                     + " about {seconds} s of CPU time and {megabytes} MB, and two round trips per run"),
     PUSH_CONFIGS("until the handover, the target's topic has {configs}"),
     PUSH_HISTORY_DELETED(
-            "the target has deleted older records that this cluster still has, in partition {partitions}; they are not pushed"),
+            "the target has deleted records that have expired on this cluster too, in partition {partitions}; they are not pushed"),
     PUSH_RECENT_WRITERS("the producer IDs {producers} have recently written to the target's topic"),
     ALREADY_PUSHED("the topic is already pushed"),
+    PUSH_CONFIGS_KEPT(
+            "the target keeps the push's configs, such as unlimited retention; a later push and its end restore them"),
     PUSH_PENDING("the change is recorded, but the target's configs are not set yet: {reason}"),
 
     // Refusals of a push
     PUSH_OF_READ_ONLY("the topic is read-only on this cluster; drain it or fail it over first"),
     TOPIC_PUSHED("the topic is pushed by mirror {mirror}", Remedy.END_PUSH),
-    NOT_PUSHED("the topic is not pushed by this mirror", Remedy.PUSH_FIRST),
+    NOT_PUSHED("the topic is not pushed by this mirror", Remedy.DESCRIBE_PUSHES),
     PUSH_STARTING("operation {operation} is changing the topic's push; wait for it with kagami mirrors wait"),
     PUSH_UNSUPPORTED("a push needs Apache Kafka 2.8 or later, and message format 2: {reason}"),
     PUSH_DENIED("the target denies the mirror's principal {operations} on {resource}", Remedy.ALLOW_ON_TARGET),
@@ -398,7 +400,10 @@ public enum StatusCode {
             "the target has a tail that this cluster never had, in partition {partitions}< ({detail})>",
             Remedy.RECREATE_TARGET),
     PUSH_TOMBSTONES_GONE(
-            "compaction has removed tombstones that the target lacks, so deleted keys would return in partition {partitions}",
+            "this cluster may have removed tombstones that the target lacks, so deleted keys could return in partition {partitions}",
+            Remedy.RECREATE_TARGET),
+    PUSH_HISTORY_MISSING(
+            "the target has deleted records that this cluster retains, in partition {partitions}; if they are obsolete, delete them here too",
             Remedy.RECREATE_TARGET),
     PUSH_MORE_PARTITIONS(
             "the topic has {target} partitions on the target and {partitions} on this cluster; add the missing ones on this cluster first"),
@@ -424,14 +429,20 @@ public enum StatusCode {
     PUSH_RETRYING("the push is retrying: {reason}"),
     PUSH_OPEN_TRANSACTION("waiting for the transaction that is open at offset {offset}"),
     PUSH_SKIPPED("{offsets} offsets were deleted on this cluster before they were pushed"),
-    PUSH_FAILED("the push has failed for {partitions}: {reason}"),
+    PUSH_FAILED("the push has failed for {partitions}; the first because {reason}"),
 
     // Handovers
     HANDED_OVER(
-            "the visible records are equal, and the group offsets are on the target< (groups: {groups})>; restart the topic's clients there"),
+            "every visible record is equal on the target, and it has the group offsets< (groups: {groups})>; restart the topic's clients there"),
     HANDOVER_CONFIGS("the target's topic gets {configs}"),
-    HANDOVER_LAG("{offsets} offsets are not pushed and compared yet< ({reason})>"),
+    HANDOVER_OLDER_RECORDS(
+            "the target keeps records below this cluster's log start offset, in partition {partitions}",
+            Remedy.DELETE_OLDER),
+    HANDOVER_LAG("offsets left to push or compare: {offsets}< ({reason})>"),
     HANDOVER_ACTIVE_GROUPS("the groups {groups} still have members on this cluster", Remedy.STOP_CONSUMERS),
+    HANDOVER_TARGET_GROUPS(
+            "the groups {groups} have members on the target, so it would refuse their offsets", Remedy.STOP_CONSUMERS),
+    HANDOVER_REWINDS("the groups {groups} are further on the target, and get this cluster's lower offsets"),
     HANDOVER_COMMIT_FAILED("the offsets of group {group} cannot be committed on the target: {reason}"),
     HANDOVER_KEEPS_OFFSETS("the groups {groups} have stayed on the target, and keep their offsets there"),
     HANDOVER_SKIPS_GROUPS(

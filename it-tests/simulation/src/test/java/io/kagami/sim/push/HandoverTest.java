@@ -18,9 +18,11 @@ import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.junit.jupiter.api.Test;
@@ -110,6 +112,8 @@ class HandoverTest {
             world.applications.leave(GROUP);
 
             world.source.groups.active.add(GROUP);
+            assertThat(codes(world.operator.handOver(TOPIC, 5_000, Permit.DRY_RUN)))
+                    .contains(StatusCode.HANDOVER_TARGET_GROUPS);
             assertThat(refusal(world.operator.handOver(TOPIC, 5_000))).isNotEmpty();
             world.requireWritable();
             world.source.groups.active.clear();
@@ -156,6 +160,68 @@ class HandoverTest {
             world.requireWritable();
             world.applications.end(open, true);
             assertThat(ok(world.operator.handOver("all", HANDOVER_MS)).topics()).hasSize(2);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theOnlyCopyOfRecordsThatTheTargetHasDeletedIsKept(boolean duringPush) {
+        simulate(world -> {
+            world.mirrorTopic();
+            world.drain();
+            world.setConfig("retention.ms", "-1");
+            world.mayFail.add(0);
+            if (duringPush) {
+                ok(world.operator.push(TOPIC));
+                world.awaitPushed();
+            }
+            world.log(0).trim(2);
+
+            assertThat(refusal(duringPush ? world.operator.handOver(TOPIC, HANDOVER_MS) : world.operator.push(TOPIC)))
+                    .contains(StatusCode.PUSH_HISTORY_MISSING);
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            world.handOver();
+            assertThat(world.log(0).start).isZero();
+        });
+    }
+
+    @Test
+    void recordsThatOnlyKagamiHasDeletedAreNamed() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.deleteRecords(0, world.log(0).end);
+
+            assertThat(codes(world.operator.handOver(TOPIC, HANDOVER_MS, Permit.DRY_RUN)))
+                    .contains(StatusCode.HANDOVER_OLDER_RECORDS);
+            assertThat(codes(ok(world.operator.handOver(TOPIC, HANDOVER_MS))))
+                    .contains(StatusCode.HANDOVER_OLDER_RECORDS);
+        });
+    }
+
+    @Test
+    void aTombstoneThatWasDeletedBeforeItsPushRevivesNoKey() {
+        simulate(world -> {
+            world.configs.put("cleanup.policy", "compact,delete");
+            world.pushDrainedTopic();
+            world.mayFail.add(0);
+            ok(world.operator.pause(TOPIC));
+            world.writer.produce(0);
+            world.deleteRecords(0, world.log(0).end + 1);
+            ok(world.operator.resume(TOPIC));
+
+            assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS))).contains(StatusCode.PUSH_TOMBSTONES_GONE);
+            world.source.configs.get(TOPIC).put("segment.ms", "5000");
+            Map<String, String> atDeletion = new HashMap<>();
+            world.target.faults = request -> {
+                if (request instanceof DeleteTopicsRequestData) {
+                    atDeletion.putAll(world.source.configs.get(TOPIC));
+                }
+                return WriteFault.NONE;
+            };
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            world.handOver();
+            assertThat(atDeletion).isEqualTo(world.configs);
+            assertThat(world.log(0).start).isEqualTo(world.audit(0).start());
         });
     }
 

@@ -294,10 +294,12 @@ class PushTest {
     }
 
     @Test
-    void historyThatTheOldSourceHasDeletedIsNoDifference() {
+    void historyThatHasExpiredOnBothClustersIsNoDifference() {
         simulate(world -> {
+            world.configs.put("retention.ms", "60000");
             world.mirrorTopic();
             world.drain();
+            world.mirror.run(56_000);
             world.log(0).trim(world.log(0).end);
             world.writer.write(6);
             assertThat(codes(ok(world.operator.push(TOPIC)))).contains(StatusCode.PUSH_HISTORY_DELETED);

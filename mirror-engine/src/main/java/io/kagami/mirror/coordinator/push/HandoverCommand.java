@@ -10,6 +10,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.TargetConfigs;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
@@ -172,28 +173,45 @@ final class HandoverCommand implements Runnable {
             refuseOpen(List.of(cancellation().get()));
             return completedFuture(null);
         }
-        return peers.statuses(open, false).thenAccept(all -> all.stream()
-                .collect(Collectors.groupingBy(status -> status.id().topic()))
-                .forEach((name, statuses) -> {
+        return groups.preview()
+                .thenCompose(compared -> peers.statuses(open, false))
+                .thenAccept(all -> byTopic(all).forEach((name, statuses) -> {
                     notices.get(name).add(0, HandoverRun.lag(statuses));
                     notices.get(name).addAll(groups.notices(name));
+                    noteOlderRecords(name, statuses);
                 }));
     }
 
     private CompletableFuture<Void> decide(HandoverGroups groups) {
-        return new HandoverRun(peers, stages, operation, open, groups)
-                .run(cancellation())
-                .thenAccept(causes -> {
-                    if (!causes.isEmpty()) {
-                        refuseOpen(causes);
-                        return;
-                    }
-                    for (PushedTopic topic : open) {
-                        notices.get(topic.name())
-                                .set(0, StatusCode.HANDED_OVER.of().with("groups", groups.moved(topic.name())));
-                        notices.get(topic.name()).addAll(groups.notices(topic.name()));
-                    }
-                });
+        HandoverRun run = new HandoverRun(peers, stages, operation, open, groups);
+        return run.run(cancellation()).thenAccept(causes -> {
+            if (!causes.isEmpty()) {
+                refuseOpen(causes);
+                return;
+            }
+            for (PushedTopic topic : open) {
+                notices.get(topic.name())
+                        .set(0, StatusCode.HANDED_OVER.of().with("groups", groups.moved(topic.name())));
+                notices.get(topic.name()).addAll(groups.notices(topic.name()));
+            }
+            byTopic(run.lastStatuses()).forEach(this::noteOlderRecords);
+        });
+    }
+
+    private static Map<String, List<PushStatus>> byTopic(List<PushStatus> statuses) {
+        return statuses.stream()
+                .collect(Collectors.groupingBy(status -> status.id().topic()));
+    }
+
+    /** They are not deleted, because the target can have the only copy of history that this cluster never had, or gave up to free a disk. */
+    private void noteOlderRecords(String topic, List<PushStatus> statuses) {
+        List<String> partitions = statuses.stream()
+                .map(PushStatus::description)
+                .filter(part ->
+                        part.sourceStartOffset() >= 0 && part.sourceStartOffset() < part.destinationStartOffset())
+                .map(part -> part.partition() + " (below offset " + part.destinationStartOffset() + ")")
+                .toList();
+        PushResults.naming(StatusCode.HANDOVER_OLDER_RECORDS, partitions).forEach(notices.get(topic)::add);
     }
 
     /** Waits for as long as topics keep finishing. */

@@ -41,7 +41,13 @@ final class HandoverGroups {
     private static final int GROUPS_AT_ONCE = 64;
 
     /** What has become of the groups of one topic. */
-    private record Outcome(Set<String> moved, Set<String> stayed, Set<String> excluded, Set<String> active) {}
+    private record Outcome(
+            Set<String> moved,
+            Set<String> stayed,
+            Set<String> excluded,
+            Set<String> active,
+            Set<String> activeOnTarget,
+            Set<String> rewound) {}
 
     private final PushPeers peers;
     private final MirrorContext mirror;
@@ -58,7 +64,14 @@ final class HandoverGroups {
 
     private Outcome outcome(String topic) {
         return outcomes.computeIfAbsent(
-                topic, name -> new Outcome(new TreeSet<>(), new TreeSet<>(), new TreeSet<>(), new TreeSet<>()));
+                topic,
+                name -> new Outcome(
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new TreeSet<>(),
+                        new TreeSet<>()));
     }
 
     /** The groups within the mirror's filters. */
@@ -97,7 +110,7 @@ final class HandoverGroups {
      * an offset changes meanwhile.
      */
     CompletableFuture<List<Notice>> commit(boolean force, BooleanSupplier current) {
-        outcomes.clear();
+        outcomes.values().forEach(outcome -> outcome.active().clear());
         return read().thenCompose(groups -> {
             List<String> active = groups.keySet().stream()
                     .filter(group -> !groups.get(group).subscribed().isEmpty())
@@ -132,28 +145,52 @@ final class HandoverGroups {
     }
 
     private CompletableFuture<Void> commit(String group, Map<At, Committed> offsets, BooleanSupplier current) {
-        if (offsets.isEmpty() || !current.getAsBoolean()) {
-            return completedFuture(null);
-        }
-        return target.offsets(group, offsets.keySet())
-                .thenCompose(onTarget -> {
-                    Map<At, Committed> changes = new HashMap<>();
-                    offsets.forEach((at, own) -> {
-                        PushedTopic topic =
-                                mirror.pushed(at.topic()).orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of()));
-                        long there = onTarget.getOrDefault(at, -1L);
-                        if (there > own.offset() && isAsSynced(group, topic, at.partition(), own.offset())) {
-                            outcome(at.topic()).stayed().add(group);
-                        } else if (there != own.offset()) {
-                            changes.put(at, own);
-                        }
-                    });
-                    return changes.isEmpty() || !current.getAsBoolean()
-                            ? completedFuture(null)
-                            : target.commit(group, changes);
-                })
+        return changes(group, current.getAsBoolean() ? offsets : Map.of())
+                .thenCompose(changes -> changes.isEmpty() || !current.getAsBoolean()
+                        ? completedFuture(null)
+                        : target.commit(group, changes))
                 .thenRun(() -> offsets.keySet()
                         .forEach(at -> outcome(at.topic()).moved().add(group)));
+    }
+
+    /** Finds the {@link #notices} of a commit, and changes nothing. */
+    CompletableFuture<?> preview() {
+        return peers.flow().retry(PushPeers.RETRY_MS, () -> read().thenCompose(groups -> peers.flow()
+                .each(groups.keySet(), GROUPS_AT_ONCE, group -> changes(
+                                group, groups.get(group).offsets())
+                        .exceptionallyCompose(HandoverGroups::noneIfRefused)
+                        .thenAcceptBoth(target.hasMembers(group), (changes, members) -> changes.keySet().stream()
+                                .filter(at -> members)
+                                .forEach(at ->
+                                        outcome(at.topic()).activeOnTarget().add(group))))));
+    }
+
+    private static <T> CompletableFuture<Map<At, T>> noneIfRefused(Throwable failure) {
+        return TargetGroups.isRefusal(Causes.of(failure))
+                ? completedFuture(Map.of())
+                : CompletableFuture.failedFuture(failure);
+    }
+
+    /** The offsets that the target must get. */
+    private CompletableFuture<Map<At, Committed>> changes(String group, Map<At, Committed> offsets) {
+        if (offsets.isEmpty()) {
+            return completedFuture(offsets);
+        }
+        return target.offsets(group, offsets.keySet()).thenApply(onTarget -> {
+            Map<At, Committed> changes = new HashMap<>();
+            offsets.forEach((at, own) -> {
+                PushedTopic topic = mirror.pushed(at.topic()).orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of()));
+                long there = onTarget.getOrDefault(at, -1L);
+                boolean stayed = there > own.offset() && isAsSynced(group, topic, at.partition(), own.offset());
+                if (there > own.offset()) {
+                    (stayed ? outcome(at.topic()).stayed() : outcome(at.topic()).rewound()).add(group);
+                }
+                if (there != own.offset() && !stayed) {
+                    changes.put(at, own);
+                }
+            });
+            return changes;
+        });
     }
 
     /** Whether the offset is still the one that the mirror has synced, so that the group has never consumed here. */
@@ -174,6 +211,11 @@ final class HandoverGroups {
                                 StatusCode.HANDOVER_ACTIVE_GROUPS,
                                 outcome(topic).active()),
                         PushResults.naming(
+                                StatusCode.HANDOVER_TARGET_GROUPS,
+                                outcome(topic).activeOnTarget()),
+                        PushResults.naming(
+                                StatusCode.HANDOVER_REWINDS, outcome(topic).rewound()),
+                        PushResults.naming(
                                 StatusCode.HANDOVER_KEEPS_OFFSETS,
                                 outcome(topic).stayed()),
                         PushResults.naming(
@@ -187,9 +229,7 @@ final class HandoverGroups {
         List<Receipt.GroupReceipt> rows = new ArrayList<>();
         return read().thenCompose(groups -> peers.flow().each(groups.keySet(), GROUPS_AT_ONCE, group -> target.offsets(
                                 group, groups.get(group).offsets().keySet())
-                        .exceptionallyCompose(failure -> TargetGroups.isRefusal(Causes.of(failure))
-                                ? completedFuture(Map.of())
-                                : CompletableFuture.failedFuture(failure))
+                        .exceptionallyCompose(HandoverGroups::noneIfRefused)
                         .thenAccept(found -> groups.get(group).offsets().forEach((at, own) -> {
                             if (found.containsKey(at)) {
                                 rows.add(new Receipt.GroupReceipt(group, at.partition(), found.get(at), 0, null));

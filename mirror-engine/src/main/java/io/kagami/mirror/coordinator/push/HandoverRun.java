@@ -46,6 +46,7 @@ final class HandoverRun {
     /** The topics whose configs this run has restored. */
     private final Set<String> restored = new HashSet<>();
 
+    private List<PushStatus> lastStatuses = List.of();
     private long uncompared = Long.MAX_VALUE;
     private long deadlineMs;
     private boolean committed;
@@ -89,6 +90,11 @@ final class HandoverRun {
         return outcome;
     }
 
+    /** Of the complete logs; empty if an earlier coordinator has seen those. */
+    List<PushStatus> lastStatuses() {
+        return lastStatuses;
+    }
+
     private List<PushedTopic> topics() {
         return admitted.stream()
                 .flatMap(topic ->
@@ -115,8 +121,12 @@ final class HandoverRun {
             return;
         }
         Optional<Notice> failure = topics().stream()
-                .flatMap(topic ->
-                        topic.push().failure().map(cause -> cause.with(Notice.SUBJECTS, topic.name())).stream())
+                .flatMap(topic -> topic
+                        .push()
+                        .failure()
+                        .map(cause -> cause.with(
+                                Notice.SUBJECTS, cause.values().get(Notice.SUBJECTS) + " of " + topic.name()))
+                        .stream())
                 .findFirst();
         if (isDecided()) {
             outcome.complete(List.of());
@@ -192,6 +202,7 @@ final class HandoverRun {
             waitingFor = lag(statuses);
             return completedFuture(null);
         }
+        lastStatuses = statuses;
         return commitGroups().thenCompose(done -> committed ? advance(topics, Stage.RESTORING) : completedFuture(null));
     }
 

@@ -135,7 +135,9 @@ final class PushCommand implements Runnable {
             }
             boolean unchanged = operation.request().isDryRun() || !topic.push().isActive();
             return peers.change(unchanged ? List.of() : List.of(topic.to(force ? Push.Stage.OFF : Push.Stage.ENDING)))
-                    .thenApply(stored -> PushResults.ok(name, List.of()));
+                    .thenApply(stored -> PushResults.ok(
+                            name,
+                            force && topic.push().isActive() ? List.of(StatusCode.PUSH_CONFIGS_KEPT.of()) : List.of()));
         });
     }
 

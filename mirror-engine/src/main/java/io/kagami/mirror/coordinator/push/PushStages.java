@@ -166,7 +166,8 @@ final class PushStages {
                         .ifPresent(missing -> {
                             throw new Refused(
                                     Errors.INVALID_CONFIG.code(),
-                                    "a broker of the target does not have " + TargetConfigs.describe(missing) + " yet");
+                                    "a broker of the target does not have " + TargetConfigs.describe(missing)
+                                            + " for topic " + topic.name() + " yet");
                         })));
     }
 

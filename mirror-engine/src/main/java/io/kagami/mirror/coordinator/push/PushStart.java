@@ -17,6 +17,7 @@ import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -101,9 +102,14 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
                                                     .thenApply(step -> new SalvageStep(
                                                             step.nextOffset(), sum.records() + step.records())));
                         })
-                .thenAccept(all -> plan.add(StatusCode.PUSH_SALVAGED
-                        .of(all.stream().mapToLong(SalvageStep::records).sum())
-                        .with("mirror", peers.mirror().name())));
+                .thenAccept(all -> {
+                    long records = all.stream().mapToLong(SalvageStep::records).sum();
+                    if (records > 0) {
+                        plan.add(StatusCode.PUSH_SALVAGED
+                                .of(records)
+                                .with("mirror", peers.mirror().name()));
+                    }
+                });
     }
 
     /** Takes one step and fails, until the target's metadata shows the wanted topic. That topic gets a plan of its own. */
@@ -112,8 +118,9 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
         if (!target.exists()) {
             step = peers.topics().create(target, local.partitions(), plan.template());
         } else if (plan.recreates() && target.id().equals(plan.target().id())) {
-            step = peers.flow()
-                    .on(peers.mirror().leadership().catchUp())
+            step = dropAddedOverrides(plan, target)
+                    .thenCompose(dropped ->
+                            peers.flow().on(peers.mirror().leadership().catchUp()))
                     .thenCompose(current -> plan.requireQuiet())
                     .thenCompose(quiet -> {
                         requireUnchanged();
@@ -131,6 +138,18 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
             throw new Refused(
                     Errors.LEADER_NOT_AVAILABLE.code(),
                     "the target's metadata does not show the prepared topic yet; repeat the command");
+        });
+    }
+
+    /** Kafka 4.4 has been seen to give a deleted topic's overrides to its successor when a broker restarts, and they cannot be deleted then. */
+    private CompletableFuture<Void> dropAddedOverrides(PushPlan plan, Topic target) {
+        return peers.topics().configs(local.name(), target.controller()).thenCompose(configs -> {
+            Map<String, String> original = plan.template().configs().overrides();
+            Map<String, String> changes = configs.overrides();
+            changes.entrySet().removeAll(original.entrySet());
+            changes.replaceAll((key, value) -> original.get(key));
+            requireUnchanged();
+            return peers.topics().alter(local.name(), changes, false);
         });
     }
 
