@@ -188,8 +188,7 @@ final class PushFaults {
                 beside(
                         admin,
                         () -> attempt(() -> admin.records.deleteBefore(
-                                new TopicPartition(TOPIC, partition),
-                                Math.max(0, world.audit(partition).end() - random.nextInt(10)))));
+                                new TopicPartition(TOPIC, partition), deletionOffset(partition))));
             case PAUSE_AND_RESUME ->
                 beside(
                         world.operator,
@@ -286,5 +285,13 @@ final class PushFaults {
         world.insist(stop);
         world.simulated.sleep(random.nextInt(SHORT_MS));
         world.insist(proceed);
+    }
+
+    /** In a compacted topic, deleting what is not pushed would rightly fail the push. */
+    private long deletionOffset(int partition) {
+        long offset = Math.max(0, world.audit(partition).end() - random.nextInt(10));
+        return world.configs.containsKey("cleanup.policy")
+                ? Math.min(offset, world.log(partition).shown())
+                : offset;
     }
 }
