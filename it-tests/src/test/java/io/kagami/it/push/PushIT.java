@@ -27,6 +27,7 @@ import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.PatternType;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -107,13 +108,13 @@ class PushIT {
                 Admin target = Fill.admin(kafka)) {
             allowAlterOnMirror(topic);
             TestAcls.create(admin, "ALLOW team DESCRIBE TOPIC " + topic);
-            assertNothingSucceeds(team, PrivateApi.PUSH_MIRROR_TOPICS, topic);
+            assertDenied(team, PrivateApi.PUSH_MIRROR_TOPICS, topic);
             assertThat(home.partitions()).isEmpty();
             assertThat(Fill.get(target.listTopics().names())).doesNotContain(topic);
 
             TestAcls.create(admin, "ALLOW team READ TOPIC " + topic);
             team.done(PrivateApi.PUSH_MIRROR_TOPICS, topic, topic);
-            assertNothingSucceeds(team, PrivateApi.HAND_OVER_MIRROR_TOPICS, topic);
+            assertDenied(team, PrivateApi.HAND_OVER_MIRROR_TOPICS, topic);
             Fill.one(KAGAMI, topic);
             home.awaitPushed();
 
@@ -123,13 +124,13 @@ class PushIT {
         }
     }
 
-    private static void assertNothingSucceeds(Operator team, PrivateApi command, String topic) {
+    private static void assertDenied(Operator team, PrivateApi command, String topic) {
         for (String selection : List.of(topic, ".*")) {
             MirrorResponse response = team.ask(
                     command,
                     new MirrorTopicsRequest(topic, List.of(selection), List.of(), List.of()),
                     MirrorResponse.class);
-            assertThat(response.topics()).noneMatch(result -> result.errorCode() == 0);
+            assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
         }
     }
 

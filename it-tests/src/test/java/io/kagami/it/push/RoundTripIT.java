@@ -94,9 +94,9 @@ class RoundTripIT {
                 Applications.createTopics(kafka.plaintext(), 3);
                 migrate(home);
 
-                assertDenied(home, "Write", "AlterConfigs", "Alter");
+                assertDenied(home, "WRITE", "ALTER_CONFIGS", "ALTER");
                 allow(kafka, "TOPIC", TOPICS, "WRITE", "ALTER_CONFIGS");
-                assertDenied(home, "Alter");
+                assertDenied(home, "ALTER");
                 allow(kafka, "CLUSTER", List.of("kafka-cluster"), "ALTER");
 
                 returnToSource(home, home::push);
