@@ -186,7 +186,7 @@ class RoundTripIT {
                 old.resume(1);
                 Eventually.succeeds(Pushes.PATIENCE, () -> Eventually.ends(old.bootstrap(), PRODUCED));
                 migrate(away);
-                configs = TopicConfigs.read(old.bootstrap(), TOPICS);
+                configs = TopicConfigs.read(old.bootstrap(), PRODUCED);
             }
             try (SourceKafka kafka = SourceKafka.start("push-empty", SourceKafka.Spec.of(Sources.NEWEST));
                     Pushes home = new Pushes("new", kagami.bootstrap(), kafka.bootstrap(), TOPICS)) {
@@ -194,7 +194,7 @@ class RoundTripIT {
                         .contains(StatusCode.PUSH_CREATES, StatusCode.PUSH_ADVANCES));
                 assertThat(IrregularLogs.start(kafka.bootstrap(), Applications.TRANSACTIONS))
                         .isEqualTo(HIGH_START_OFFSET);
-                assertThat(TopicConfigs.read(kafka.bootstrap(), TOPICS))
+                assertThat(TopicConfigs.read(kafka.bootstrap(), PRODUCED))
                         .allSatisfy((topic, found) -> assertThat(found.entrySet())
                                 .as(topic)
                                 .containsAll(configs.get(topic).entrySet()));
