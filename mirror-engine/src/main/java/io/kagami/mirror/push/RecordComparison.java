@@ -100,7 +100,9 @@ final class RecordComparison {
                 checkTarget(theirs, onLocal ? ours : null);
             }
             if (onLocal && ours.isRecord() && !(onTarget && theirs.isRecord())) {
-                checkMissing(ours.record());
+                checkMissing(
+                        ours.record(),
+                        onTarget && theirs.batch().control() && theirs.batch().producerId() == rules.producerId());
             }
             long last = Math.min(theirs.lastOffset(), ours.lastOffset());
             if (theirs.lastOffset() == last) {
@@ -191,12 +193,17 @@ final class RecordComparison {
         return !removable || (offset >= localStart() && unpushed.hasRecord(record));
     }
 
-    private void checkMissing(RecordCursor record) {
-        if (record.offset() < rules.sparseOffset() || difference != null) {
+    /** @param marked whether a marker of this push has the offset, which the target's compaction cannot explain */
+    private void checkMissing(RecordCursor record, boolean marked) {
+        boolean uncompacted = record.offset() >= rules.known().compaction().mostOffset();
+        // If the target loses its last records, the next markers take their place. The check after that error must look
+        // their keys up.
+        boolean doubtful = marked && (uncompacted || rules.targetEnd() != Long.MAX_VALUE);
+        if ((record.offset() < rules.sparseOffset() && !doubtful) || difference != null) {
             return;
         }
         ByteBuffer key = record.key();
-        if (record.offset() >= rules.known().compaction().mostOffset()) {
+        if (uncompacted || (marked && record.offset() < rules.known().origin().commonOffset())) {
             lacks(record.offset());
         } else if (key != null
                 && !(record.isTombstone()

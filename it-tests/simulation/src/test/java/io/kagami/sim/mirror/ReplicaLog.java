@@ -111,6 +111,12 @@ public final class ReplicaLog {
         return new Change(kept == null ? null : kept.getValue(), added, truncated);
     }
 
+    /** Without the batches that compaction has removed. */
+    public ReplicaLog reread() {
+        ReplicaLog fresh = new ReplicaLog();
+        return fresh.follow(view, false) == null ? this : fresh;
+    }
+
     /** Whether this is the view that the copy shows. */
     boolean shows(LogView other) {
         return view == other;

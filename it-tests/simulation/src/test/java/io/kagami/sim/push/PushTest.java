@@ -27,6 +27,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -190,6 +191,43 @@ class PushTest {
             });
             ok(world.operator.push(TOPIC));
             assertThat(codes(world.awaitPushed())).containsExactly(StatusCode.PUSH_DIFFERS);
+            assertThat(refusal(world.operator.recover(TOPIC))).contains(StatusCode.PUSH_DIFFERS);
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"NONE", "LOST_RESPONSE"})
+    void aMarkerInPlaceOfALostRecordIsNotTakenForCompaction(WriteFault fault) {
+        simulate(world -> {
+            world.configs.put("cleanup.policy", "compact");
+            world.mirrorTopic();
+            world.drain();
+            for (int aborted = 0; aborted < 4; aborted++) {
+                world.writer.transact(0, false);
+            }
+
+            world.mayFail.add(0);
+            SourceLog log = world.log(0);
+            long lost = log.history.lastKey();
+            world.target.faults = request -> {
+                if (request instanceof WriteTxnMarkersRequestData markers
+                        && markers.markers()
+                                .get(0)
+                                .topics()
+                                .get(0)
+                                .partitionIndexes()
+                                .contains(0)
+                        && markers.markers().get(0).topics().get(0).name().equals(TOPIC)
+                        && log.history.lastKey() == lost) {
+                    int leader = log.leader;
+                    world.target.elect(log, lost);
+                    log.lead(leader, 1);
+                    return fault;
+                }
+                return WriteFault.NONE;
+            };
+            ok(world.operator.push(TOPIC));
+            assertThat(world.awaitPushed()).hasSize(1);
             assertThat(refusal(world.operator.recover(TOPIC))).contains(StatusCode.PUSH_DIFFERS);
         });
     }

@@ -325,6 +325,8 @@ final class PushWorld {
 
     /** Waits until no handover runs, and checks the side that it has left writable. Returns whether that is the target. */
     boolean awaitHandover() {
+        // The auditor may not have seen an operation that its coordinator stored while shutting down.
+        mirror.auditor.audit();
         Violation.require(
                 poll(() -> mirror.auditor.operations().running().isEmpty()
                         && describe()
@@ -420,7 +422,7 @@ final class PushWorld {
                 && (configs.containsKey("cleanup.policy")
                         || log.history.tailMap(copy.start()).values().stream()
                                 .allMatch(batch -> copy.batches().containsKey(batch.base())))
-                && copy.batches().values().stream()
+                && copy.reread().batches().values().stream()
                         .allMatch(batch -> mirror.auditor.isCopy(mirror.topic(TOPIC), partition, batch));
     }
 
