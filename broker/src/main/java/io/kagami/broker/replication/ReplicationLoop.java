@@ -266,7 +266,6 @@ public final class ReplicationLoop implements AutoCloseable {
 
     /** A single node has pending truncations only after a handover, or a recovery from a larger cluster. */
     private List<Replica> awaitingTruncation() {
-
         return reportable.stream()
                 .filter(replica -> replica.mode() != Partition.Mode.OFFLINE
                         && !replica.role().image().mirroring().pending().isEmpty())

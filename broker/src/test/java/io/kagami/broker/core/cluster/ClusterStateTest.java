@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Push;
+import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.protocol.MirrorError;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -297,6 +299,7 @@ class ClusterStateTest {
                 new ReplicationChange.BrokerUnregistered(3),
                 new ClusterRecord.MirrorsApplied(List.of()),
                 new ClusterRecord.ProducerIdsAllocated(1000),
+                new PushRecord.StagesChanged("m", 3, List.of(new StageChange(A, 7, Push.Stage.CLOSED, true, false))),
                 new ClusterRecord.ProducerIdsRaised(1L << 40));
         Set<Class<?>> kinds = new HashSet<>();
         for (ClusterRecord record : records) {
