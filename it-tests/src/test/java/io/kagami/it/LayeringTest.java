@@ -45,9 +45,11 @@ class LayeringTest {
     private static final List<String> ENGINE_LAYERS = Stream.of(
                     ".runtime",
                     ".coordinator",
-                    ".coordinator.push", ".coordinator.operation",
+                    ".coordinator.push",
+                    ".coordinator.operation",
                     ".sync",
-                    ".push", ".leader",
+                    ".push",
+                    ".leader",
                     ".align",
                     ".fetch",
                     ".source",
@@ -331,10 +333,11 @@ class LayeringTest {
                 .that()
                 .resideInAnyPackage(ENGINE + ".coordinator..", ENGINE + ".sync")
                 .should()
-                .dependOnClassesThat(resideInAnyPackage(ENGINE + ".leader", ENGINE + ".push", ENGINE + ".align", ENGINE + ".fetch")
-                        .or(describe(
-                                "give access to logs or partition states",
-                                c -> partitionPorts.contains(c.getFullName()))))
+                .dependOnClassesThat(
+                        resideInAnyPackage(ENGINE + ".leader", ENGINE + ".push", ENGINE + ".align", ENGINE + ".fetch")
+                                .or(describe(
+                                        "give access to logs or partition states",
+                                        c -> partitionPorts.contains(c.getFullName()))))
                 .check(MAIN);
     }
 
