@@ -451,6 +451,8 @@ class GroupApisTest {
         }
         // as after a crash: the topic is gone and its offsets are in the log
         try (GroupWorld world = new GroupWorld(directory, 0)) {
+            // The shard loads in the background, and must see that the topic is gone.
+            assertThat(fetch(world, "g", "t")).isEqualTo(-1);
             world.createTopic("t", 1);
             assertThat(fetch(world, "g", "t")).isEqualTo(-1);
         }
