@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongFunction;
 
@@ -162,6 +163,9 @@ final class RecordComparison {
                     ours != null && ours.isRecord()
                             ? "the records are not equal"
                             : "only the target has a visible record");
+        } else if (pushed && isUnconfirmedGap(offset)) {
+            onlyOnTarget.add(theirs.batch());
+            difference = Objects.requireNonNullElse(difference, StatusCode.PUSH_UNVERIFIABLE.of(offset));
         } else if (offset < local.startOffset() && !pushed) {
             onlyOnTarget.add(theirs.batch());
         }
@@ -172,14 +176,18 @@ final class RecordComparison {
         return Math.max(local.startOffset(), rules.known().origin().fillOffset());
     }
 
+    /** Whether no response has placed the target's record, which this replica lacks. */
+    private boolean isUnconfirmedGap(long offset) {
+        return offset >= Math.max(localStart(), rules.known().confirmedOffset());
+    }
+
     /** Of a pushed record where this cluster has a gap: whether it has taken the place of a marker, rather than been compacted here. */
     private boolean isMisplaced(RecordCursor record) {
         long offset = record.offset();
         // Unconfirmed offsets are not compacted during a push, so only another replica can have had a record there.
         boolean compactedFurther = local.compactedOffset()
                 > Math.max(offset, rules.known().compaction().lastOffset());
-        boolean removable = offset < localStart()
-                || offset < rules.known().confirmedOffset()
+        boolean removable = !isUnconfirmedGap(offset)
                 || compactedFurther
                 || (record.isTombstone() && offset < local.removedOffset());
         if (unpushed == null) {

@@ -6,6 +6,7 @@ import io.kagami.mirror.core.PushProgress;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -76,5 +77,21 @@ class RecordComparisonTest {
                                 ? "equal"
                                 : difference.code() + " " + difference.values().get("offset"))
                 .isEqualTo(expected);
+    }
+
+    /** A late copy of the first record looks like a record that only this replica has compacted. */
+    @ParameterizedTest
+    @CsvSource({"a..c, aa, 1, PUSH_UNVERIFIABLE", "a..c, ab-c, 1, PUSH_UNVERIFIABLE", "a..c, ab-c, 2,", "a..c, a--c, 0,"
+    })
+    void aLeaderThatWasCompactedFurtherAcceptsOnlyConfirmedRecordsInItsGaps(
+            String own, String target, long confirmed, StatusCode expected) {
+        PushProgress known = new PushProgress(
+                new PushProgress.Origin(0, 0, 0), new PushProgress.Compaction(0, 0, 0), 0, confirmed, 0, 0, null);
+        Notice difference = new RecordComparison(
+                        new RecordComparison.Rules(PUSH, 0, true, 0, known, target.length()),
+                        new RecordComparison.Local(0, own.length(), own.length(), 0, from -> log(own, from)))
+                .run(log(target, 0), 0, target.length())
+                .difference();
+        assertThat(difference).isEqualTo(expected == null ? null : expected.of(1));
     }
 }

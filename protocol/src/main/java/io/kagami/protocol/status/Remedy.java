@@ -92,6 +92,8 @@ public enum Remedy {
     AWAIT_RESTORE(
             "It continues while the topic is mirrored: repeat the restore to wait for it, or fail over with --force"),
     DELETE_TOPIC("To mirror the source topic, delete the destination topic first (kafka-topics --delete)"),
+    RESTORE_PUSH_LEADER(
+            "Move the leadership back to the previous leader and recover the topic, or push it with --recreate"),
     RECREATE_TARGET(
             "Stop the writers on the target, then use kagami mirrors push with --recreate, which salvages the target's own records and copies the topic again",
             "push {mirror} --topics {topic} --recreate"),

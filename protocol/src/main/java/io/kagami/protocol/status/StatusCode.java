@@ -419,6 +419,9 @@ public enum StatusCode {
             "another producer< (ID {producerId})> has written to the target at offset {offset}",
             Remedy.RECREATE_TARGET),
     PUSH_DIFFERS("the target differs from this cluster at offset {offset}: {reason}", Remedy.RECREATE_TARGET),
+    PUSH_UNVERIFIABLE(
+            "the target has an unconfirmed record at offset {offset}, where the new leader's log is compacted",
+            Remedy.RESTORE_PUSH_LEADER),
     PUSH_TARGET_REPLACED("the topic was deleted or recreated on the target", Remedy.RECREATE_TARGET),
     PUSH_TARGET_TRUNCATED(
             "the target has lost acknowledged records: its end offset fell from {previous} to {offset}",

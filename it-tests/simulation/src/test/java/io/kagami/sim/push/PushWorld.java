@@ -238,7 +238,10 @@ final class PushWorld {
         });
         push.ifPresent(topic -> topic.partitions()
                 .forEach(row -> Violation.require(
-                        !is(row, PushState.FAILED) || (mayFail.contains(row.partition()) && row.error() != null),
+                        !is(row, PushState.FAILED)
+                                || (row.error() != null
+                                        && (mayFail.contains(row.partition())
+                                                || row.error().is(StatusCode.PUSH_UNVERIFIABLE))),
                         Invariant.NO_NEEDLESS_FAILURE,
                         row::toString)));
         return push;
