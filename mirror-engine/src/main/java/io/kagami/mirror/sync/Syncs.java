@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 
@@ -36,6 +37,7 @@ public final class Syncs {
     private final GroupComparison comparison;
     private final ReceiptOffsets receiptOffsets;
     private final OffsetClamp clamp;
+    private final GroupsOnSource onSource;
     private final SyncTimer groups;
     private final SyncTimer configs;
     private final ConfigSync configSync;
@@ -54,6 +56,7 @@ public final class Syncs {
         this.groupSync = new GroupSync(mirror, source, synced, leaders);
         this.comparison = new GroupComparison(mirror, leaders, synced);
         this.receiptOffsets = new ReceiptOffsets(comparison::compare, mirror.executor()::post);
+        this.onSource = new GroupsOnSource(mirror, source, synced);
         this.clamp = new OffsetClamp(mirror, leaders, synced);
         this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
         this.failoverChanges = new FailoverChanges(mirror, leaders, synced, configSync, groupSync, groups);
@@ -104,6 +107,11 @@ public final class Syncs {
     /** Whether this coordinator has yet to sync the topic's offsets. */
     public boolean awaitsOffsets(String topic) {
         return groupSync.ageMs(topic) < 0 && !mirror.config().syncs().groups().isEmpty();
+    }
+
+    /** For each topic, the synced groups that use it and have members on the source. Fails within 3 s if that is not known. */
+    public CompletableFuture<Map<String, List<String>>> groupsOnSource(Collection<String> topics) {
+        return onSource.of(topics);
     }
 
     public void afterGroupRound(Runnable then) {

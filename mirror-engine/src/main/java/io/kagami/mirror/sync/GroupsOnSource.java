@@ -1,0 +1,90 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.Flow;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.SyncedOffset;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceMembers;
+import io.kagami.mirror.source.SourceMembers.Members;
+import io.kagami.protocol.Printable;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Tells which synced groups still consume a topic on the source. Callers share a recent read. Used on the mirror's loop only. */
+final class GroupsOnSource {
+    private static final long REUSE_MS = 1_000;
+    private static final long TIMEOUT_MS = 3_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final SyncedGroups synced;
+    private CompletableFuture<Map<String, Members>> read;
+    private long reuseUntilMs;
+
+    GroupsOnSource(MirrorContext mirror, SourceCluster source, SyncedGroups synced) {
+        this.mirror = mirror;
+        this.source = source;
+        this.synced = synced;
+    }
+
+    CompletableFuture<Map<String, List<String>>> of(Collection<String> topics) {
+        TopicSelector selected = mirror.config().syncs().groups();
+        if (topics.isEmpty() || selected.isEmpty()) {
+            return CompletableFuture.completedFuture(byTopic(topics, Map.of()));
+        }
+        if (read == null || (read.isDone() && mirror.executor().elapsedMs() >= reuseUntilMs)) {
+            reuseUntilMs = mirror.executor().elapsedMs() + REUSE_MS;
+            read = new SourceMembers(new Flow(mirror.executor()), source).ofAll(selected::matches, withOffsets(topics));
+        }
+        CompletableFuture<Map<String, List<String>>> result = read.thenApply(groups -> byTopic(topics, groups));
+        mirror.executor()
+                .after(
+                        TIMEOUT_MS,
+                        () -> result.completeExceptionally(new Refused(
+                                Errors.REQUEST_TIMED_OUT.code(), "the source did not describe its groups in time")));
+        return result;
+    }
+
+    private Set<String> withOffsets(Collection<String> topics) {
+        Set<String> groups = new HashSet<>();
+        topics.stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .forEach(topic -> synced.forEach(topic.topicId(), (key, last) -> {
+                    if (last.state() != SyncedOffset.State.GONE) {
+                        groups.add(key.group());
+                    }
+                }));
+        return groups;
+    }
+
+    private Map<String, List<String>> byTopic(Collection<String> topics, Map<String, Members> groups) {
+        Map<String, List<String>> result = new TreeMap<>();
+        for (String topic : topics) {
+            Set<String> committed = withOffsets(List.of(topic));
+            result.put(
+                    topic,
+                    groups.keySet().stream()
+                            .filter(group -> switch (groups.get(group).presence()) {
+                                case EMPTY -> false;
+                                case SUBSCRIBED -> groups.get(group).topics().contains(topic);
+                                case REBALANCING -> true;
+                                case OPAQUE -> committed.contains(group);
+                                case UNKNOWN ->
+                                    throw new Refused(
+                                            Errors.COORDINATOR_NOT_AVAILABLE.code(),
+                                            "group " + Printable.of(group) + ": "
+                                                    + groups.get(group).problem());
+                            })
+                            .toList());
+        }
+        return result;
+    }
+}
