@@ -16,6 +16,7 @@ import io.kagami.broker.api.fetch.RackAwareReader;
 import io.kagami.broker.api.guard.GuardedApis;
 import io.kagami.broker.api.mirrors.CommandTable;
 import io.kagami.broker.api.mirrors.HungDiskHandler;
+import io.kagami.broker.api.produce.ForwardedWrites;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.api.security.MirrorAudit;
 import io.kagami.broker.api.security.SecurityApis;
@@ -464,8 +465,6 @@ public final class Broker implements AutoCloseable {
         families.add(Map.of(
                 ApiKeys.API_VERSIONS.id,
                 apiVersions(),
-                ApiKeys.PRODUCE.id,
-                new ProduceHandler(partitions, groups.transactions(), inflatedBytesMax, clock),
                 ApiKeys.FETCH.id,
                 fetch,
                 ApiKeys.LIST_OFFSETS.id,
@@ -495,6 +494,14 @@ public final class Broker implements AutoCloseable {
                 "mirrors",
                 BrokerMirrors.start(node, metadata, groups.local(), options.mirrorOptions(credentials), registry));
         runningMirrors = mirrors;
+        families.add(Map.of(
+                ApiKeys.PRODUCE.id,
+                new ProduceHandler(
+                        partitions,
+                        groups.transactions(),
+                        new ForwardedWrites(partitions, mirrors::forward),
+                        inflatedBytesMax,
+                        clock)));
         exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
         exposition.addCertificates(security::certificateExpiry, cluster, credentials);
         partitions.phases(mirrors::phase);

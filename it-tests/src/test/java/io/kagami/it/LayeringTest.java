@@ -50,6 +50,7 @@ class LayeringTest {
                     ".sync",
                     ".push",
                     ".leader",
+                    ".forward",
                     ".align",
                     ".fetch",
                     ".source",
@@ -333,11 +334,15 @@ class LayeringTest {
                 .that()
                 .resideInAnyPackage(ENGINE + ".coordinator..", ENGINE + ".sync")
                 .should()
-                .dependOnClassesThat(
-                        resideInAnyPackage(ENGINE + ".leader", ENGINE + ".push", ENGINE + ".align", ENGINE + ".fetch")
-                                .or(describe(
-                                        "give access to logs or partition states",
-                                        c -> partitionPorts.contains(c.getFullName()))))
+                .dependOnClassesThat(resideInAnyPackage(
+                                ENGINE + ".leader",
+                                ENGINE + ".push",
+                                ENGINE + ".forward",
+                                ENGINE + ".align",
+                                ENGINE + ".fetch")
+                        .or(describe(
+                                "give access to logs or partition states",
+                                c -> partitionPorts.contains(c.getFullName()))))
                 .check(MAIN);
     }
 

@@ -90,6 +90,15 @@ public interface PartitionLog {
     void resetProducers(int leaderEpoch);
 
     /**
+     * As the other, but forwarded producers keep their state, under their own ids.
+     *
+     * @param aliasNamespace of their {@link io.kagami.log.core.ProducerAlias}; -1 keeps none
+     */
+    default void resetProducers(int leaderEpoch, int aliasNamespace) {
+        resetProducers(leaderEpoch);
+    }
+
+    /**
      * Cuts everything at and above the offset; an offset inside a batch cuts the whole batch. The log then ends behind its last batch,
      * which may be below the offset. An offset below the start empties the log, which then begins there.
      */

@@ -38,14 +38,19 @@ final class PromotionMarks {
     }
 
     /** Once: a log that ends in the reset of this leader epoch has it already. */
-    static void reset(PartitionLog log, SegmentList segments, int leaderEpoch, long nowMs) throws IOException {
+    static void reset(PartitionLog log, SegmentList segments, int leaderEpoch, int aliasNamespace, long nowMs)
+            throws IOException {
         if (log.view().lastStableOffset() < log.view().endOffset()) {
             throw new IllegalStateException("log " + log.name() + " has an open transaction at offset "
                     + log.view().lastStableOffset() + ": producers cannot be forgotten");
         }
         if (!endsInReset(log.view(), segments, leaderEpoch)) {
-            ByteBuffer batch = ByteBuffer.allocateDirect(ControlBatch.RESET_BYTES);
-            ControlBatch.putReset(batch, nowMs);
+            ByteBuffer batch = ByteBuffer.allocateDirect(ControlBatch.ABORT_BYTES);
+            if (aliasNamespace < 0) {
+                ControlBatch.putReset(batch, nowMs);
+            } else {
+                ControlBatch.putReset(batch, aliasNamespace, nowMs);
+            }
             append(log, batch.flip(), leaderEpoch, 1);
         }
     }

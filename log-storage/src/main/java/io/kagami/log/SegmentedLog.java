@@ -60,7 +60,7 @@ final class SegmentedLog implements PartitionLog {
     private long startOffset;
     private long endOffset;
     private EpochHistory epochs;
-    private ProducerTable producers;
+    private volatile ProducerTable producers;
     private final ProducerSnapshots snapshots;
     private volatile SegmentedView view;
     private final Fence fence;
@@ -283,9 +283,14 @@ final class SegmentedLog implements PartitionLog {
 
     @Override
     public void resetProducers(int leaderEpoch) {
+        resetProducers(leaderEpoch, -1);
+    }
+
+    @Override
+    public void resetProducers(int leaderEpoch, int aliasNamespace) {
         requireOnline();
         try {
-            PromotionMarks.reset(this, chain.list(), leaderEpoch, clock.millis());
+            PromotionMarks.reset(this, chain.list(), leaderEpoch, aliasNamespace, clock.millis());
         } catch (IOException | InternalError e) {
             throw goOffline("read the end of", e);
         }

@@ -38,6 +38,7 @@ public final class MirrorMeters {
     private final LagMeters lag;
     private final MirrorExecutor executor;
     private PushMeters push;
+    private ForwardMeters forward;
     private final AtomicLong refreshedAtMs = new AtomicLong(-1);
 
     private final Map<String, AtomicLong> syncedAtMs = new HashMap<>();
@@ -133,6 +134,14 @@ public final class MirrorMeters {
         return push;
     }
 
+    /** As {@link #push}. */
+    public ForwardMeters forward() {
+        if (forward == null) {
+            forward = new ForwardMeters(registry, tags);
+        }
+        return forward;
+    }
+
     public LagMeters lag() {
         return lag;
     }
@@ -195,6 +204,9 @@ public final class MirrorMeters {
         lag.close();
         if (push != null) {
             push.close();
+        }
+        if (forward != null) {
+            forward.close();
         }
     }
 

@@ -434,7 +434,8 @@ public final class MirrorMessages {
             List<MirrorLoss> losses,
             @Tag(0) SourceCheck check,
             @Tag(1) MirrorHealth health,
-            @Tag(2) List<MirrorTopicDescription> pushes) {
+            @Tag(2) List<MirrorTopicDescription> pushes,
+            @Tag(3) List<ForwardedTopic> forwards) {
         public MirrorDescription(
                 String mirror,
                 short errorCode,
@@ -461,6 +462,7 @@ public final class MirrorMessages {
                     losses,
                     check,
                     health,
+                    List.of(),
                     List.of());
         }
 
@@ -530,6 +532,25 @@ public final class MirrorMessages {
                     losses,
                     check,
                     health,
+                    others,
+                    forwards);
+        }
+
+        public MirrorDescription withForwards(List<ForwardedTopic> others) {
+            return new MirrorDescription(
+                    mirror,
+                    errorCode,
+                    errorMessage,
+                    sourceClusterId,
+                    sourceBootstrapServers,
+                    sourceStatus,
+                    topics,
+                    syncs,
+                    retryAttemptsMax,
+                    losses,
+                    check,
+                    health,
+                    pushes,
                     others);
         }
 
@@ -561,7 +582,8 @@ public final class MirrorMessages {
                     losses,
                     check,
                     health,
-                    pushes);
+                    pushes,
+                    forwards);
         }
 
         /** With no word about what goes on beside the topics. */

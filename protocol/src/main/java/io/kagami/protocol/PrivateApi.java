@@ -73,7 +73,8 @@ public enum PrivateApi {
     APPLY_CLUSTER_MIRRORS(10024, 0, ApplyClusterMirrorsRequest.class, ApplyClusterMirrorsResponse.class),
     ACKNOWLEDGE_MIRROR_LEDGER(10025, 0, AcknowledgeMirrorLedgerRequest.class, AcknowledgeMirrorLedgerResponse.class),
     PUSH_MIRROR_TOPICS(10026, 0, MirrorTopicsRequest.class, MirrorResponse.class),
-    HAND_OVER_MIRROR_TOPICS(10027, 0, MirrorTopicsRequest.class, MirrorResponse.class);
+    HAND_OVER_MIRROR_TOPICS(10027, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    FORWARD_MIRROR_TOPICS(10028, 0, MirrorTopicsRequest.class, MirrorResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 

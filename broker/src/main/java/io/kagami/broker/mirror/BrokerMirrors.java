@@ -32,6 +32,7 @@ import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.BrokerPorts;
+import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
@@ -191,6 +192,10 @@ public final class BrokerMirrors implements AutoCloseable {
     /** Describes a mirror and its partitions, wherever its coordinator is. */
     public CompletionStage<MirrorDescription> describe(String mirror) {
         return engine.describe(mirror, true);
+    }
+
+    public void forward(String mirror, List<ClientWrite> writes) {
+        engine.forward(mirror, writes);
     }
 
     public CompletionStage<TotalLag> lag(String mirror) {

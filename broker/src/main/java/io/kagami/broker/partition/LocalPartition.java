@@ -85,6 +85,9 @@ final class LocalPartition implements Replica {
     /** Read-only for a handover. Open transactions can still end. */
     private boolean handingOver;
 
+    /** Of the forwarded producers, or -1. */
+    private int aliasNamespace = -1;
+
     private final PendingTruncation truncation;
 
     /**
@@ -418,6 +421,14 @@ final class LocalPartition implements Replica {
     }
 
     @Override
+    public ProducerEntry producer(long producerId) {
+        PartitionLog current = log;
+        return current == null || current.offline()
+                ? ProducerEntry.unknown(producerId)
+                : current.producers().entry(producerId);
+    }
+
+    @Override
     public CompletionStage<List<ProducerEntry>> producers() {
         return onLoop(() -> {
             refuseIfOffline();
@@ -595,7 +606,7 @@ final class LocalPartition implements Replica {
     public CompletionStage<Reset> resetProducers(int epoch) {
         return forced(() -> {
             refuseUnlessClosed(epoch);
-            log.resetProducers(epoch);
+            log.resetProducers(epoch, aliasNamespace);
             Failpoint.reached("stop:reset-written");
             announceAppend();
             return new Reset(position(), log.view().maxProducerId());
@@ -644,6 +655,7 @@ final class LocalPartition implements Replica {
         mirror = topicImage.mirror();
         rules = newRules;
         handingOver = topicImage.handingOver();
+        aliasNamespace = topicImage.forwarding().namespace();
         stopping = image.mirroring().readOnly() && !topicImage.mirrored();
         // A node that skips images can miss the release between a stop and a new start.
         mirrorClosed &= stopping;

@@ -129,6 +129,9 @@ public interface Partition {
     /** What is remembered of producers, in no order. */
     CompletionStage<List<ProducerEntry>> producers();
 
+    /** The state of one producer at the log end. It does not wait for the loop. */
+    ProducerEntry producer(long producerId);
+
     CompletionStage<AppendOutcome> appendMirrored(long expectedEndOffset, ByteBuffer batches);
 
     /** Completes empty, with nothing changed, if there are other replicas: their truncation must go through the metadata. */

@@ -46,6 +46,15 @@ public final class ControlBatch {
         seal(buf, at);
     }
 
+    /** As the other, for a partition whose forwarded producers continue. It has the size of an ABORT marker. */
+    public static void putReset(ByteBuffer buf, int aliasNamespace, long timestampMs) {
+        int at = buf.position();
+        header(buf, ABORT_BYTES, CONTROL, -1, (short) -1, timestampMs);
+        record(buf, (short) ControlRecord.MIRROR_PID_RESET, ABORT_VALUE_BYTES);
+        buf.putShort((short) 1).putInt(aliasNamespace).put((byte) 0);
+        seal(buf, at);
+    }
+
     private static void header(
             ByteBuffer buf, int bytes, short attributes, long producerId, short producerEpoch, long timestampMs) {
         buf.putLong(0).putInt(bytes - BatchHeader.LOG_OVERHEAD).putInt(-1).put((byte) 2);

@@ -63,6 +63,11 @@ public record ControlRecord(int type, int coordinatorEpoch) {
         return of(buf, at, at + BatchHeader.sizeInBytes(buf, at));
     }
 
+    /** Of a producer reset, whose value has it in the place of the coordinator epoch: the {@link ProducerAlias} namespace, or -1. */
+    public int aliasNamespace() {
+        return coordinatorEpoch;
+    }
+
     public boolean endsTransaction() {
         return type == ABORT || type == COMMIT;
     }

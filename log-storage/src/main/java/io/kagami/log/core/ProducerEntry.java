@@ -66,7 +66,7 @@ public record ProducerEntry(
     }
 
     /** The batch that was appended with exactly these sequences, or null. */
-    Batch appended(short batchEpoch, int firstSequence, int lastSequence) {
+    public Batch appended(short batchEpoch, int firstSequence, int lastSequence) {
         if (batchEpoch != epoch) {
             return null;
         }

@@ -14,7 +14,7 @@ import java.util.TreeSet;
 /**
  * Learns from every batch, in log order, what its producer did: last sequences, epochs, open transactions (KIP-98, KIP-360). Refuses
  * nothing: {@link ProducerCheck} does, for batches of clients. One bounded entry per producer ID until it expires or is
- * evicted. The log's writer owns the table; its monitor lets any thread call {@link #idleCount} and {@link #evictDownTo}.
+ * evicted. The log's writer owns the table; its monitor lets any thread call {@link #entry}, {@link #idleCount} and {@link #evictDownTo}.
  */
 public final class ProducerTable {
     /** No broker hands out larger producer ids: one that a client made up says nothing of which are free. */
@@ -68,7 +68,7 @@ public final class ProducerTable {
         if (producerId < 0) {
             if (isControl && control.type() == ControlRecord.MIRROR_PID_RESET) {
                 lastActivityOffset = lastOffset;
-                reset();
+                resetExcept(control.aliasNamespace());
             }
             return null;
         }
@@ -121,7 +121,7 @@ public final class ProducerTable {
     }
 
     /** What is known of a producer. */
-    synchronized ProducerEntry entry(long producerId) {
+    public synchronized ProducerEntry entry(long producerId) {
         ProducerEntry entry = entries.get(producerId);
         return entry == null ? ProducerEntry.unknown(producerId) : entry;
     }
@@ -266,6 +266,21 @@ public final class ProducerTable {
     public synchronized void reset() {
         entries = new HashMap<>();
         firstOffsets.clear();
+    }
+
+    /** An alias also stays under its own id, because a cluster that forwards through this one continues with it. */
+    private void resetExcept(int aliasNamespace) {
+        Collection<ProducerEntry> before = aliasNamespace < 0 ? List.of() : entries();
+        reset();
+        for (ProducerEntry each : before) {
+            if (ProducerAlias.isAlias(each.producerId()) && !each.open()) {
+                for (long id : List.of(each.producerId(), ProducerAlias.original(each.producerId(), aliasNamespace))) {
+                    put(
+                            ProducerEntry.unknown(id),
+                            new ProducerEntry(id, each.epoch(), -1, each.lastTimestampMs(), -1, each.batches()));
+                }
+            }
+        }
     }
 
     /** Same producers, transactions and largest id. */

@@ -34,10 +34,14 @@ import org.apache.kafka.common.protocol.Errors;
 /**
  * Runs the steps of one {@link DrainState}. It trusts no cached state: each round reads the source's metadata and end offsets again. When the topics have been complete and idle
  * long enough, it compares their last batches, syncs configs and group offsets, and confirms the same end offsets in one more round.
+ * A forwarded topic counts as complete when it is ready for {@link Switchovers}, which then proves its end.
  * Used on the mirror's loop only.
  */
 final class DrainRun {
     private static final long ROUND_MS = 500;
+
+    /** Lets the writes that a failed switch has held pass, before the next attempt. */
+    private static final long SWITCH_RETRY_MS = 3_000;
     /** After the timeout, topics that are complete get this long for their last sync. */
     static final long GRACE_MS = 30_000;
 
@@ -51,13 +55,19 @@ final class DrainRun {
             Map<String, String> refused,
             Set<String> sourceTopics,
             Map<MirrorPartition, Drain> confirmed,
-            StatusSnapshot statuses) {}
+            StatusSnapshot statuses,
+            Map<String, ForwardReport> forwards) {
+        List<Notice> unmoved(String topic) {
+            return forwards.containsKey(topic) ? forwards.get(topic).notes() : List.of();
+        }
+    }
 
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final Discovery discovery;
     private final Syncs syncs;
+    private final Switchovers switchovers;
     private final PendingStop stop;
     private final long deadlineMs;
     private final Consumer<Result> done;
@@ -65,6 +75,7 @@ final class DrainRun {
     private final Set<String> discovered = new HashSet<>();
     private Set<String> sourceTopics = Set.of();
     private StatusSnapshot statuses;
+    private Map<String, ForwardReport> forwards = Map.of();
     private DrainState state = DrainState.BEGIN;
 
     DrainRun(
@@ -73,6 +84,7 @@ final class DrainRun {
             PartitionLeaders leaders,
             Discovery discovery,
             Syncs syncs,
+            Switchovers switchovers,
             PendingStop stop,
             StatusSnapshot statuses,
             Consumer<Result> done) {
@@ -81,6 +93,7 @@ final class DrainRun {
         this.leaders = leaders;
         this.discovery = discovery;
         this.syncs = syncs;
+        this.switchovers = switchovers;
         this.stop = stop;
         this.statuses = statuses;
         this.deadlineMs = mirror.executor().elapsedMs() + stop.operation().drainTimeoutMs();
@@ -110,12 +123,17 @@ final class DrainRun {
     }
 
     private void refreshStatuses(Runnable then) {
-        leaders.statuses(stop.selection().names(), current -> {
-            if (!hasEnded()) {
-                statuses = current;
-                then.run();
-            }
-        });
+        TopicSelection selection = stop.selection();
+        switchovers
+                .reports()
+                .of(selection.topics())
+                .thenAccept(reports -> leaders.statuses(selection.names(), current -> {
+                    if (!hasEnded()) {
+                        statuses = current;
+                        forwards = reports;
+                        then.run();
+                    }
+                }));
     }
 
     private void round() {
@@ -179,6 +197,15 @@ final class DrainRun {
             reasons.add("the source has " + onSource.partitions().size() + " partitions and the destination "
                     + parts.size());
         }
+        if (forwards.containsKey(topic.name())) {
+            forwards.get(topic.name()).obstacles().forEach(obstacle -> reasons.add(obstacle.cause()));
+            parts.forEach(part -> partitions.remove(part.id()));
+            parts.stream()
+                    .filter(part -> part.openTransaction() >= 0)
+                    .forEach(part -> reasons.add(
+                            "partition " + part.id().partition() + ": a transaction is still open on the source"));
+            return reasons;
+        }
         for (PartitionStatus part : parts) {
             String reason = reason(
                     part,
@@ -232,9 +259,40 @@ final class DrainRun {
         state = next;
         switch (next.step()) {
             case WAIT -> mirror.executor().after(leaders.pollMs(ROUND_MS), this::round);
-            case SYNC, LAST_SYNC -> leaders.compareTails(next.topics(), this::onCompared);
-            case END -> finish(next.topics());
+            case SYNC, LAST_SYNC -> leaders.compareTails(withoutForwarded(next.topics()), this::onCompared);
+            case END -> switchOver(next.topics());
         }
+    }
+
+    private List<String> withoutForwarded(List<String> topics) {
+        return topics.stream().filter(topic -> !forwards.containsKey(topic)).toList();
+    }
+
+    private void switchOver(List<String> ready) {
+        if (ready.stream().noneMatch(forwards::containsKey)) {
+            finish(ready);
+            return;
+        }
+        Map<MirrorPartition, Long> idleEnds = new HashMap<>();
+        partitions.forEach((id, drain) -> idleEnds.put(id, drain.sourceEnd()));
+        List<LocalTopic> topics = ready.stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .toList();
+        mirror.onLoop(
+                switchovers.attempt(stop.operation(), topics, idleEnds),
+                ends -> {
+                    long nowMs = mirror.executor().elapsedMs();
+                    ends.forEach((id, end) -> partitions.putIfAbsent(id, new Drain(end, nowMs, nowMs, null)));
+                    finish(ready);
+                },
+                failure -> {
+                    state = state.afterFailedSwitch("the switch was abandoned: " + Texts.reason(failure));
+                    if (mirror.executor().elapsedMs() >= deadlineMs) {
+                        refreshStatuses(() -> enter(state.abandoned()));
+                    } else {
+                        mirror.executor().after(SWITCH_RETRY_MS, this::round);
+                    }
+                });
     }
 
     private void onCompared(Map<String, String> differences) {
@@ -279,7 +337,7 @@ final class DrainRun {
                 confirmed.put(part.id(), partitions.get(part.id()));
             }
         }
-        done.accept(new Result(drained, refused, sourceTopics, confirmed, statuses));
+        done.accept(new Result(drained, refused, sourceTopics, confirmed, statuses, forwards));
     }
 
     private Notice waitingFor() {

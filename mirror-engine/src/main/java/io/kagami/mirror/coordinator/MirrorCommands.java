@@ -37,23 +37,11 @@ final class MirrorCommands {
         this.outcomes = new CommandResults(mirror, source, leaders);
     }
 
-    void pause(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
-        change(topics, exclude, Desired.PAUSED, response);
-    }
-
-    void resume(List<String> topics, List<String> exclude, CompletableFuture<List<TopicResult>> response) {
-        change(topics, exclude, Desired.MIRRORING, response);
-    }
-
     /** Realigns FAILED partitions. A topic without any is unchanged, which counts as success. */
-    void recover(
-            List<String> words,
-            List<String> exclude,
-            Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> response) {
+    void recover(TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
 
-        Runnable recover = () ->
-                leaders.broadcast(LeaderCalls::recheckSource, () -> recoverNow(words, exclude, permits, response));
+        Runnable recover =
+                () -> leaders.broadcast(LeaderCalls::recheckSource, () -> recoverNow(selected, permits, response));
         if (source.isWrongCluster()) {
             // The cluster id check failed, so it is repeated first.
             source.recheckClusterId(recover, response::completeExceptionally);
@@ -64,16 +52,17 @@ final class MirrorCommands {
     }
 
     private void recoverNow(
-            List<String> words,
-            List<String> exclude,
-            Set<Permit> permits,
-            CompletableFuture<List<TopicResult>> response) {
-        List<TopicResult> results = new ArrayList<>();
+            TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
+        List<TopicResult> results = new ArrayList<>(selected.refused());
         List<String> toChange = new ArrayList<>();
         List<String> toMirror = new ArrayList<>();
-        for (LocalTopic topic : activeTopics(words, exclude, results)) {
+        for (LocalTopic topic : selected.topics()) {
             if (permits.contains(Permit.RECOPY) && topic.desired() == Desired.PAUSED) {
                 results.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_PAUSED.of()));
+                continue;
+            }
+            if (permits.contains(Permit.RECOPY) && topic.isForwarded()) {
+                results.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_FORWARDED.of()));
                 continue;
             }
             toChange.add(topic.name());
@@ -101,17 +90,18 @@ final class MirrorCommands {
                 }));
     }
 
-    private void change(
-            List<String> words, List<String> exclude, Desired to, CompletableFuture<List<TopicResult>> response) {
-        List<TopicResult> results = new ArrayList<>();
+    void change(TopicSelection selected, Desired to, CompletableFuture<List<TopicResult>> response) {
+        List<TopicResult> results = new ArrayList<>(selected.refused());
         List<String> toChange = new ArrayList<>();
-        for (LocalTopic topic : activeTopics(words, exclude, results)) {
+        for (LocalTopic topic : selected.topics()) {
             String rule = to == Desired.MIRRORING ? mirror.config().exclude().excludedBy(topic.name()) : null;
             if (rule != null && topic.desired() == Desired.PAUSED) {
                 results.add(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, StatusCode.STAYS_PAUSED.of(rule)));
                 continue;
             }
-            if (topic.desired() == to) {
+            if (to == Desired.PAUSED && topic.isForwarded()) {
+                results.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_FORWARDED.of()));
+            } else if (topic.desired() == to) {
                 String already = to == Desired.PAUSED ? "the topic was already paused" : "the topic was not paused";
                 results.add(new TopicResult(topic.name(), Errors.NONE.code(), already));
             } else {
@@ -121,18 +111,6 @@ final class MirrorCommands {
         }
         List<String> resumed = to == Desired.MIRRORING ? toChange : List.of();
         propose(toChange, to, Set.of(), response, () -> outcomes.await(resumed, Map.of(), results, response));
-    }
-
-    /** A stopped topic is refused if it is named, and skipped by a pattern. */
-    private List<LocalTopic> activeTopics(List<String> words, List<String> exclude, List<TopicResult> refused) {
-        TopicSelection selected = TopicSelection.withPushes(mirror, words, exclude);
-        refused.addAll(selected.refused());
-        selected.topics().stream()
-                .filter(topic -> topic.desired() == Desired.STOPPED && words.contains(topic.name()))
-                .forEach(topic -> refused.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_STOPPED.of())));
-        return selected.topics().stream()
-                .filter(topic -> topic.desired() != Desired.STOPPED)
-                .toList();
     }
 
     private void propose(

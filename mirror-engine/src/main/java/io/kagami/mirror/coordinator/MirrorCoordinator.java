@@ -6,6 +6,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.Operations;
 import io.kagami.mirror.coordinator.push.Pushes;
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -33,11 +34,12 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
+import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -58,6 +60,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final Operations operations;
     private final Restores restores;
     private final Pushes pushes;
+    private final ForwardCommand forwards;
+    private final Switchovers switchovers;
 
     public MirrorCoordinator(
             int term, MirrorContext mirror, SourceCluster source, MirrorPeers peers, ConfigSync configs) {
@@ -70,7 +74,14 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.discovery = new Discovery(mirror, source, leaders, starter);
         this.receipts = new Receipts(mirror, source, leaders, syncs, this::onReceipt);
         this.drainWatch = new DrainWatch(mirror, source, receipts);
-        this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts);
+        this.forwards = new ForwardCommand(mirror, term, source, leaders);
+        this.switchovers = new Switchovers(
+                mirror,
+                term,
+                source,
+                leaders,
+                new ForwardReports(leaders, topics -> CompletableFuture.completedFuture(Map.of())));
+        this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts, switchovers);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.pushes = new Pushes(mirror, term, source, peers);
@@ -90,6 +101,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     public void onMetadata() {
         pushes.onMetadata();
+        switchovers.onMetadata();
     }
 
     public void configured() {
@@ -124,18 +136,42 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<List<TopicResult>> pause(List<String> topics, List<String> exclude) {
-        return onCurrentMetadata(topics, exclude, pushes::pause, results -> commands.pause(topics, exclude, results));
+        return onCurrentMetadata(
+                topics,
+                exclude,
+                pushes::pause,
+                (selected, results) -> commands.change(selected, Desired.PAUSED, results));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> resume(List<String> topics, List<String> exclude) {
-        return onCurrentMetadata(topics, exclude, pushes::resume, results -> commands.resume(topics, exclude, results));
+        return onCurrentMetadata(
+                topics,
+                exclude,
+                pushes::resume,
+                (selected, results) -> commands.change(selected, Desired.MIRRORING, results));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits) {
         return onCurrentMetadata(
-                topics, exclude, pushes::recover, results -> commands.recover(topics, exclude, permits, results));
+                topics, exclude, pushes::recover, (selected, results) -> commands.recover(selected, permits, results));
+    }
+
+    @Override
+    public CompletionStage<List<TopicResult>> forward(TopicRequest request) {
+        return onCurrentMetadata(
+                request.topics(),
+                request.exclude(),
+                pushed -> CompletableFuture.completedFuture(pushed.stream()
+                        .filter(topic -> request.topics().contains(topic.name()))
+                        .map(topic ->
+                                TopicResults.invalidState(topic.name(), StatusCode.TOPIC_PUSHED.of(mirror.name())))
+                        .toList()),
+                (selected, results) -> Stages.forward(
+                        forwards.run(selected.topics(), request.permits())
+                                .thenApply(own -> concat(own, selected.refused())),
+                        results));
     }
 
     /** A command that finds nothing to change commits no metadata record, so a deposed coordinator would report success from stale metadata. */
@@ -143,16 +179,17 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             List<String> topics,
             List<String> exclude,
             Function<List<PushedTopic>, CompletableFuture<List<TopicResult>>> onPushed,
-            Consumer<CompletableFuture<List<TopicResult>>> onMirrored) {
+            BiConsumer<TopicSelection, CompletableFuture<List<TopicResult>>> onMirrored) {
         CompletableFuture<List<TopicResult>> results = new CompletableFuture<>();
         mirror.onLoop(
                 mirror.leadership().catchUp(),
                 current -> {
                     try {
-                        List<PushedTopic> pushed = TopicSelection.withPushes(mirror, topics, exclude)
-                                .pushed();
+                        TopicSelection selected = TopicSelection.withPushes(mirror, topics, exclude)
+                                .withoutStopped(topics);
                         Stages.forward(
-                                Stages.of(onMirrored).thenCombine(onPushed.apply(pushed), MirrorCoordinator::concat),
+                                Stages.<List<TopicResult>>of(own -> onMirrored.accept(selected, own))
+                                        .thenCombine(onPushed.apply(selected.pushed()), MirrorCoordinator::concat),
                                 results);
                     } catch (Refused e) {
                         results.completeExceptionally(e);
@@ -181,7 +218,13 @@ public final class MirrorCoordinator implements CoordinatorCalls {
             describe.run();
         }
         return response.thenCombine(
-                pushes.describe(mirror.pushes().of(mirror.name()), withPartitions), MirrorDescription::withPushes);
+                        pushes.describe(mirror.pushes().of(mirror.name()), withPartitions),
+                        MirrorDescription::withPushes)
+                .thenCombine(
+                        switchovers.reports().of(mirror.cluster().topicsOf(mirror.name())),
+                        (description, reports) -> description.withForwards(reports.values().stream()
+                                .map(ForwardReport::describe)
+                                .toList()));
     }
 
     private static <T> List<T> concat(List<T> first, List<T> second) {

@@ -32,6 +32,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Runs stop commands: writes one metadata record for all topics of a command, and responds when each has its receipt. Used on the mirror's loop only. */
@@ -56,6 +57,7 @@ final class StopCommands {
     private final Discovery discovery;
     private final Syncs syncs;
     private final Receipts receipts;
+    private final Switchovers switchovers;
     private final List<Waiting> waiting = new ArrayList<>();
 
     /** @param unfinished the topics that had no receipt when they were last checked */
@@ -67,7 +69,9 @@ final class StopCommands {
             PartitionLeaders leaders,
             Discovery discovery,
             Syncs syncs,
-            Receipts receipts) {
+            Receipts receipts,
+            Switchovers switchovers) {
+        this.switchovers = switchovers;
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
@@ -82,7 +86,8 @@ final class StopCommands {
         return () -> {
             stop.begin();
             if (operation.request().isDryRun()) {
-                syncs.compareGroups(new StopDryRun(mirror, source, leaders, receipts, stop)::start);
+                syncs.compareGroups(
+                        new StopDryRun(mirror, source, leaders, receipts, switchovers.reports(), stop)::start);
             } else {
                 admit(stop, mirror.executor().elapsedMs(), 0);
             }
@@ -119,6 +124,7 @@ final class StopCommands {
                                 leaders,
                                 discovery,
                                 syncs,
+                                switchovers,
                                 stop,
                                 statuses,
                                 result -> countLosses(stop, () -> onDrained(stop, result)))
@@ -139,8 +145,11 @@ final class StopCommands {
     private void onDrained(PendingStop stop, DrainRun.Result result) {
         long seconds = stop.request().timeoutMs() / 1000;
         result.refused()
-                .forEach((topic, reason) -> stop.add(
-                        TopicResult.of(topic, Errors.REQUEST_TIMED_OUT, StatusCode.NOT_DRAINED.of(seconds, reason))));
+                .forEach((topic, reason) ->
+                        stop.add(notDrained(topic, StatusCode.NOT_DRAINED.of(seconds, reason), result.unmoved(topic))));
+        // A producer that writes rarely does not hold a drain back.
+        result.drained().forEach(topic -> result.unmoved(topic)
+                .forEach(note -> stop.operation().warn(note.with(Notice.SUBJECTS, topic))));
         stop.warnOfUnmirrored(result.sourceTopics());
         result.drained()
                 .forEach(topic -> deletedEarlier(topic, result.statuses()).ifPresent(stop::warn));
@@ -153,6 +162,14 @@ final class StopCommands {
         }
         receipts.onDrained(result.confirmed());
         record(stop, result.drained());
+    }
+
+    private static TopicResult notDrained(String topic, Notice reason, List<Notice> unmoved) {
+        return new TopicResult(
+                topic,
+                Errors.REQUEST_TIMED_OUT.code(),
+                reason.text(),
+                Stream.concat(Stream.of(reason), unmoved.stream()).toList());
     }
 
     /** A warning if the destination's retention has deleted records that the source still had at the last fetch. */

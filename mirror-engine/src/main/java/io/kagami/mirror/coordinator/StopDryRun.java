@@ -29,11 +29,18 @@ final class StopDryRun {
     private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final Receipts receipts;
+    private final ForwardReports forwards;
     private final PendingStop stop;
     private boolean reporting;
 
     StopDryRun(
-            MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, Receipts receipts, PendingStop stop) {
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Receipts receipts,
+            ForwardReports forwards,
+            PendingStop stop) {
+        this.forwards = forwards;
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
@@ -65,13 +72,18 @@ final class StopDryRun {
             return;
         }
         reporting = true;
-        leaders.statuses(stop.selection().names(), statuses -> {
-            List<LocalTopic> topics = stop.admit(statuses);
-            stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
-            reportUnmirrored(sourceTopics);
-            topics.forEach(topic -> add(topic.name(), forecast(topic, statuses, ends)));
-            stop.finish(topics.stream().map(LocalTopic::name).toList());
-        });
+        forwards.of(stop.selection().topics())
+                .thenAccept(reports -> leaders.statuses(stop.selection().names(), statuses -> {
+                    List<LocalTopic> topics = stop.admit(statuses);
+                    stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
+                    reportUnmirrored(sourceTopics);
+                    topics.forEach(topic -> stop.add(TopicResults.plus(
+                            new TopicResult(topic.name(), Errors.NONE.code(), forecast(topic, statuses, ends)),
+                            reports.containsKey(topic.name())
+                                    ? reports.get(topic.name()).notes()
+                                    : List.of())));
+                    stop.finish(topics.stream().map(LocalTopic::name).toList());
+                }));
     }
 
     private void reportUnmirrored(Set<String> sourceTopics) {
@@ -129,8 +141,12 @@ final class StopDryRun {
 
     /** Negative if it is not known. */
     private static long lag(PartitionStatus part, EndOffsets.End end) {
-        return end == null
+        // Under load, the mirror can pass the end offset before its status is read.
+        return end == null || end.offset() < 0
                 ? -1
-                : part.log().map(log -> end.offset() - log.highWatermark()).orElse(-1L);
+                : part.log()
+                        .map(log -> end.offset() - log.highWatermark())
+                        .map(lag -> lag < 0 ? part.fetch().lag() : lag)
+                        .orElse(-1L);
     }
 }

@@ -1,12 +1,14 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -44,6 +46,20 @@ record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused, List<P
                         .filter(topic -> names.contains(topic.name()))
                         .toList(),
                 all.refused,
+                pushed);
+    }
+
+    /** A stopped topic is refused if it is named, and skipped by a pattern. */
+    TopicSelection withoutStopped(List<String> words) {
+        List<TopicResult> results = new ArrayList<>(refused);
+        topics.stream()
+                .filter(topic -> topic.desired() == Desired.STOPPED && words.contains(topic.name()))
+                .forEach(topic -> results.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_STOPPED.of())));
+        return new TopicSelection(
+                topics.stream()
+                        .filter(topic -> topic.desired() != Desired.STOPPED)
+                        .toList(),
+                results,
                 pushed);
     }
 

@@ -57,6 +57,13 @@ public record DrainState(Step step, List<String> topics, Map<String, String> wai
         return new DrainState(step, topics, waiting, all);
     }
 
+    /** The end of the forwarded topics could not be proven, so all topics wait again. */
+    public DrainState afterFailedSwitch(String reason) {
+        Map<String, String> all = new HashMap<>(waiting);
+        topics.forEach(topic -> all.put(topic, reason));
+        return new DrainState(Step.WAIT, List.of(), all, failures);
+    }
+
     /** Ends without a drained topic. */
     public DrainState abandoned() {
         return new DrainState(Step.END, List.of(), waiting, failures);

@@ -20,7 +20,7 @@ public enum Permit {
     RESTORE("restore"),
     /** A push may salvage, delete and create a target topic that it cannot continue. */
     RECREATE("recreate"),
-    /** End a push without a handover. */
+    /** End a push without a handover, or end forwarding. */
     OFF("off"),
     /** Marks the desired state that a handover has set. It is not a command option. */
     HANDOVER("handover"),

@@ -233,7 +233,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         ByteBuffer good = batches.slice(batches.position(), verdict.bytes());
         part.onBatchEpoch(walk.maxEpoch());
         // A leader reads its high watermark before its batches, which can therefore exceed it.
-        part.onValidated(walk);
+        part.onValidated(walk, good);
         if (verdict.raiseTo() >= 0) {
             part.owner().raiseEpoch(verdict.raiseTo());
         }

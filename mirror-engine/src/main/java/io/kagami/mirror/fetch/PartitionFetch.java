@@ -15,11 +15,13 @@ import io.kagami.mirror.status.FetchStatus;
 import io.kagami.mirror.status.SourceEnd;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 
@@ -49,6 +51,7 @@ public final class PartitionFetch {
     private long mirroredBytes;
     private int writesInFlight;
     private LogDensity density = LogDensity.UNKNOWN;
+    private Consumer<ByteBuffer> observer = batches -> {};
 
     PartitionFetch(
             LeaderContext mirror, SourceCluster source, MirrorPartition id, Uuid sourceTopicId, PartitionOwner owner) {
@@ -220,7 +223,13 @@ public final class PartitionFetch {
         }
     }
 
-    void onValidated(Walk batches) {
+    /** Sets who reads the validated batches before their append. */
+    public void observe(Consumer<ByteBuffer> reader) {
+        observer = reader;
+    }
+
+    void onValidated(Walk batches, ByteBuffer bytes) {
+        observer.accept(bytes);
         updateSourceEnd(Math.max(sourceEnd, batches.nextOffset()));
         density = density.observe(batches);
     }

@@ -13,8 +13,10 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.forward.ForwardLeader;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.LeaderEvents;
+import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -24,6 +26,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -56,6 +59,7 @@ public final class MirrorLeader implements LeaderCalls {
     private final PartitionLifecycle.Shared shared;
     private final StopPositions positions;
     private final FencedCommits commits;
+    private final ForwardLeader forwards;
     /** The partitions whose stored state is being read, with their elected epochs. */
     private final Map<MirrorPartition, Integer> loading = new HashMap<>();
 
@@ -86,6 +90,8 @@ public final class MirrorLeader implements LeaderCalls {
         this.deltas = mirror.cluster().topicDeltas(mirror.name());
         this.positions = new StopPositions(mirror, source);
         this.commits = new FencedCommits(mirror, partitions);
+        this.forwards =
+                new ForwardLeader(mirror, source, id -> partitions.find(id).map(PartitionLifecycle::fetch));
         BatchProbe probe = new BatchProbe(mirror, source);
         FetchPipeline fetchers = new FetchPipeline(mirror, source, budget, probe, retention);
         this.shared = new PartitionLifecycle.Shared(
@@ -115,8 +121,10 @@ public final class MirrorLeader implements LeaderCalls {
         if (closed || !started) {
             return;
         }
-        deltas.get().forEach(this::onDelta);
+        List<TopicDelta> changed = deltas.get();
+        changed.forEach(this::onDelta);
         pending.values().removeIf(this::apply);
+        forwards.reconcile(changed);
         shared.fetchers().throttleShare(activeLed.isEmpty() ? 1 : (double) activeLed.size() / active);
     }
 
@@ -279,6 +287,15 @@ public final class MirrorLeader implements LeaderCalls {
     }
 
     @Override
+    public CompletionStage<List<ForwardStatus>> forwardStatuses(List<MirrorPartition> ids) {
+        return CompletableFuture.completedFuture(forwards.statuses(ids));
+    }
+
+    public void forward(List<ClientWrite> writes) {
+        writes.forEach(forwards::write);
+    }
+
+    @Override
     public CompletionStage<Long> clockMs() {
         return CompletableFuture.completedFuture(mirror.executor().nowMs());
     }
@@ -375,6 +392,7 @@ public final class MirrorLeader implements LeaderCalls {
     /** Stops fetching. Stored states are unchanged, and appends in flight still complete. */
     public void close() {
         closed = true;
+        forwards.close();
         shared.lag().close();
         partitions.all().forEach(PartitionLifecycle::close);
         shared.fetchers().close();

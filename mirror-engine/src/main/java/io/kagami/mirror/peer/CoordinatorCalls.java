@@ -33,6 +33,9 @@ public interface CoordinatorCalls {
 
     CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits);
 
+    /** Turns forwarding on or off. The causes of each result are its plan. */
+    CompletionStage<List<TopicResult>> forward(TopicRequest request);
+
     CompletionStage<MirrorDescription> describe(boolean withPartitions);
 
     /** Much cheaper than {@link #describe}, because each leader sends only its sum. */

@@ -7,6 +7,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
@@ -33,6 +34,9 @@ public interface LeaderCalls {
         return statuses(topics)
                 .thenApply(statuses -> statuses.all().map(TotalLag::of).reduce(TotalLag.NONE, TotalLag::plus));
     }
+
+    /** Omits the partitions that the node does not lead. */
+    CompletionStage<List<ForwardStatus>> forwardStatuses(List<MirrorPartition> partitions);
 
     /** The node's wall clock, by which the times in its {@link #statuses} were taken. */
     CompletionStage<Long> clockMs();

@@ -2,6 +2,7 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Moment;
+import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.KnownCommon;
@@ -13,6 +14,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
@@ -25,6 +27,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -35,6 +38,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -213,6 +217,22 @@ public final class PartitionLeaders {
                 .forEach(statuses -> statuses.sort(
                         Comparator.comparingInt(status -> status.id().partition())));
         return new StatusSnapshot(byTopic, notes);
+    }
+
+    /** One for each partition. It never fails. */
+    public CompletableFuture<List<ForwardStatus>> forwardStatuses(Collection<String> topics) {
+        return Stages.of(result -> call(
+                partitionsOf(topics), STATUS_TIMEOUT_MS + allowanceMs(), LeaderCalls::forwardStatuses, responses -> {
+                    Map<MirrorPartition, ForwardStatus> all = new LinkedHashMap<>();
+                    for (Response<List<ForwardStatus>> response : responses) {
+                        String reason = response.failure() == null ? "its leader is changing" : response.reason();
+                        response.partitions().forEach(id -> all.put(id, ForwardStatus.unknown(id, reason)));
+                        Stream.ofNullable(response.value())
+                                .flatMap(List::stream)
+                                .forEach(status -> all.put(status.id(), status));
+                    }
+                    result.complete(List.copyOf(all.values()));
+                }));
     }
 
     public void lag(Consumer<TotalLag> then) {

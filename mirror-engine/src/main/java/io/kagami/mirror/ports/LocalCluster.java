@@ -1,6 +1,7 @@
 package io.kagami.mirror.ports;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import java.io.IOException;
@@ -33,7 +34,11 @@ public interface LocalCluster {
             Desired desired,
             Uuid sourceTopicId,
             long desiredIndex,
-            Set<Permit> permits) {
+            Set<Permit> permits,
+            Forwarding forwarding) {
+        public boolean isForwarded() {
+            return forwarding.isOn() && desired != Desired.STOPPED;
+        }
 
         public boolean isRestoring() {
             return permits.contains(Permit.RESTORE);
@@ -131,6 +136,10 @@ public interface LocalCluster {
     CompletionStage<LocalTopic> growMirrorTopic(String mirror, String topic, int partitions, int leaderEpoch);
 
     CompletionStage<Void> setDesired(String mirror, Collection<String> topics, Desired desired, Set<Permit> permits);
+
+    /** Skips the topics that are stopped or in another stage. Refused with NOT_COORDINATOR unless the term is that of the mirror's coordinator. */
+    CompletionStage<?> setForwarding(
+            String mirror, int term, List<LocalTopic> topics, Forwarding.Stage from, Forwarding.Stage to);
 
     /** Removes {@link Permit#RESTORE} and {@link Permit#COPY_BACK} from those of the topics that no later command has changed. */
     CompletionStage<Void> finishRestores(List<LocalTopic> topics);

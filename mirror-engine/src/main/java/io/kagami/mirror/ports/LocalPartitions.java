@@ -1,6 +1,7 @@
 package io.kagami.mirror.ports;
 
 import io.kagami.log.StartDigest;
+import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.Salvaged;
 import java.nio.ByteBuffer;
@@ -159,4 +160,10 @@ public interface LocalPartitions {
      * mirrored again by now.
      */
     CompletionStage<Position> closeMirror(MirrorPartition partition, boolean writable);
+
+    /** Calls {@code wake} once, on any thread, when the high watermark passes the offset or the partition changes. Returns what cancels that. */
+    Runnable onCommit(MirrorPartition partition, long highWatermark, Runnable wake);
+
+    /** The state of a producer at the log end. */
+    ProducerEntry producer(MirrorPartition partition, long producerId);
 }

@@ -83,7 +83,4 @@ public interface LocalPushes {
 
     /** Runs work that reads a disk or decompresses batches. Callers bound the number of tasks. */
     Executor readers();
-
-    /** Calls {@code wake} once, on any thread, when the high watermark passes the offset or the partition changes. Returns what cancels that. */
-    Runnable onAppend(MirrorPartition partition, long highWatermark, Runnable wake);
 }

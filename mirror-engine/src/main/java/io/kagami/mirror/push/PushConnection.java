@@ -4,34 +4,26 @@ import io.kagami.mirror.Halt;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
-import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.ProduceCall;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetLogs;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Connection;
-import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
-import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
-import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
-import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarker;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData.WritableTxnMarkerTopic;
@@ -74,23 +66,8 @@ final class PushConnection {
 
     PushConnection(PushContext context, int broker) {
         this.context = context;
-        this.opened = context.flow()
-                .on(context.client().cluster().client().connect(broker))
-                .thenCompose(this::verified);
+        this.opened = context.client().connect(broker);
         opened.whenComplete((connection, failure) -> flushSoon());
-    }
-
-    private CompletableFuture<Connection> verified(Connection connection) {
-        SourceCluster cluster = context.client().cluster();
-        return context.client()
-                .response(connection.send(new MetadataRequestData().setTopics(List.of())), MetadataResponseData.class)
-                .thenApply(response -> {
-                    if (!cluster.trusted(response.clusterId())) {
-                        connection.close();
-                        throw new Halt(cluster.wrongCluster());
-                    }
-                    return connection;
-                });
     }
 
     boolean isClosed() {
@@ -177,33 +154,17 @@ final class PushConnection {
     }
 
     private CompletableFuture<Function<Sent, Long>> produce(List<Sent> batches) {
-        // The target must respond before the connection gives up, or the outcome is unknown.
-        ProduceRequestData request = new ProduceRequestData()
-                .setAcks((short) -1)
-                .setTimeoutMs(context.mirror().config().requestTimeoutMs() / 2);
-        Map<Uuid, TopicProduceData> topics = new LinkedHashMap<>();
-        for (Sent each : batches) {
-            At at = each.writer().at();
-            topics.computeIfAbsent(
-                            each.writer().target().topicId(),
-                            id -> new TopicProduceData().setName(at.topic()).setTopicId(id))
-                    .partitionData()
-                    .add(new PartitionProduceData()
-                            .setIndex(at.partition())
-                            .setRecords(RecordBatches.toRecords(each.write().batch())));
-        }
-        topics.values().forEach(request.topicData()::add);
+        ProduceCall call = new ProduceCall();
+        batches.forEach(each -> call.add(
+                each.writer().at(),
+                each.writer().target().topicId(),
+                each.write().batch()));
+        ProduceRequestData request = call.request(context.mirror().config().requestTimeoutMs() / 2);
         return send(request, ProduceResponseData.class).thenApply(response -> {
             pausedUntilMs = Math.max(
                     pausedUntilMs,
                     context.flow().loop().elapsedMs() + Math.min(QUOTA_PAUSE_MAX_MS, response.throttleTimeMs()));
-            Map<At, PartitionProduceResponse> found = new HashMap<>();
-            for (TopicProduceResponse topic : response.responses()) {
-                String name = topics.containsKey(topic.topicId())
-                        ? topics.get(topic.topicId()).name()
-                        : topic.name();
-                topic.partitionResponses().forEach(each -> found.put(new At(name, each.index()), each));
-            }
+            Map<At, PartitionProduceResponse> found = call.results(response);
             return sent ->
                     baseOffset(sent, TargetLogs.require(found, sent.writer().at()));
         });

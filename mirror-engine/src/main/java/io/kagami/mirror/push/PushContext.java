@@ -2,6 +2,8 @@ package io.kagami.mirror.push;
 
 import io.kagami.mirror.Flow;
 import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.WriteLease;
+import io.kagami.mirror.core.PushProgress;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
@@ -27,7 +29,7 @@ final class PushContext {
     private final TargetClient client;
     private final TargetLogs logs;
     private final PushWindow window;
-    private final PushLease lease;
+    private final WriteLease<PushWriter> lease;
     private final LogComparer comparer;
     private final Map<Slot, PushConnection> connections = new HashMap<>();
     private final Map<Integer, Integer> lastSlots = new HashMap<>();
@@ -37,7 +39,7 @@ final class PushContext {
         this.client = new TargetClient(new Flow(mirror.executor()), cluster);
         this.logs = new TargetLogs(client);
         this.window = new PushWindow(mirror, budget);
-        this.lease = new PushLease(mirror);
+        this.lease = new WriteLease<>(mirror, PushProgress.FENCE_MS / 2, PushWriter::pump, PushWriter::stop);
         this.comparer = new LogComparer(this, ranges);
     }
 
@@ -61,7 +63,7 @@ final class PushContext {
         return window;
     }
 
-    PushLease lease() {
+    WriteLease<PushWriter> lease() {
         return lease;
     }
 

@@ -160,7 +160,7 @@ final class PushWriter {
                     .read((encoder, bytes) ->
                             encoder.read(checkedLog(from), from, Math.min(wanted, bytes), batchBytes)));
         } else if (cancelWait == null) {
-            cancelWait = context.mirror().pushes().onAppend(owner.id(), log.highWatermark(), () -> context.flow()
+            cancelWait = context.mirror().local().onCommit(owner.id(), log.highWatermark(), () -> context.flow()
                     .loop()
                     .post(() -> {
                         cancelWait = null;

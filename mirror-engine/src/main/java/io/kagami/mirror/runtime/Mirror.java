@@ -12,6 +12,7 @@ import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -23,6 +24,7 @@ import io.kagami.mirror.sync.ConfigSync;
 import io.kagami.mirror.sync.RetentionGuard;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.client.ClusterClient;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -194,6 +196,10 @@ final class Mirror implements MirrorPeers {
             configs.soon();
             refresh.run();
         }
+    }
+
+    void forward(List<ClientWrite> writes) {
+        leader.forward(writes);
     }
 
     SourceCluster source() {

@@ -16,10 +16,12 @@ import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.forward.ForwardLeader;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.ports.BrokerPorts;
+import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
@@ -252,6 +254,17 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
      */
     public <T> T view(Class<T> calls, String mirror) {
         return running(mirror).view(calls);
+    }
+
+    /** Completes the result of each write. Any thread; the order of one thread's calls is kept. */
+    public void forward(String mirror, List<ClientWrite> writes) {
+        Runnable refuse = () -> writes.forEach(write -> write.refuse(ClientWrite.NOT_SENT, ForwardLeader.CLOSED));
+        Entry entry = mirrors.get(mirror);
+        if (entry == null) {
+            refuse.run();
+        } else {
+            entry.loop().post(() -> entry.mirror().forward(writes), refuse);
+        }
     }
 
     Mirror running(String name) {

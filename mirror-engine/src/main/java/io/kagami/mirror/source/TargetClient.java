@@ -8,6 +8,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.status.Notice;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -34,6 +37,19 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
 
     <T> CompletableFuture<T> send(int node, ApiMessage request, int versionMax, Class<T> type) {
         return response(cluster.client().send(node, request, versionMax), type);
+    }
+
+    /** A connection of the caller's own, whose cluster id is verified. */
+    public CompletableFuture<Connection> connect(int broker) {
+        return flow.on(cluster.client().connect(broker)).thenCompose(connection -> response(
+                        connection.send(new MetadataRequestData().setTopics(List.of())), MetadataResponseData.class)
+                .thenApply(response -> {
+                    if (!cluster.trusted(response.clusterId())) {
+                        connection.close();
+                        throw new Halt(cluster.wrongCluster());
+                    }
+                    return connection;
+                }));
     }
 
     <T> CompletableFuture<T> sendToAny(ApiMessage request, Class<T> type) {

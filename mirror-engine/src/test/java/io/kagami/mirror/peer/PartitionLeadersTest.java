@@ -12,6 +12,7 @@ import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Settings;
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
 import io.kagami.mirror.ports.BrokerPorts;
@@ -42,7 +43,8 @@ class PartitionLeadersTest {
     private final List<Long> timeoutsMs = new ArrayList<>();
 
     private PartitionLeaders leaders(int partitions) {
-        LocalTopic topic = new LocalTopic("t", ID, partitions, "m", Desired.MIRRORING, ID, 0, Set.of());
+        LocalTopic topic =
+                new LocalTopic("t", ID, partitions, "m", Desired.MIRRORING, ID, 0, Set.of(), Forwarding.NONE);
         Leadership leadership = port(
                 Leadership.class,
                 Map.of(

@@ -11,6 +11,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Settings;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalCluster;
@@ -36,7 +37,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class GroupComparisonTest {
     private static final LocalTopic TOPIC =
-            new LocalTopic("t", new Uuid(1, 1), 1, "m", Desired.STOPPED, Uuid.ZERO_UUID, 0, Set.of());
+            new LocalTopic("t", new Uuid(1, 1), 1, "m", Desired.STOPPED, Uuid.ZERO_UUID, 0, Set.of(), Forwarding.NONE);
 
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private Supplier<Map<String, Standing>> standings;

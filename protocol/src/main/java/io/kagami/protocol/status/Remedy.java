@@ -94,6 +94,13 @@ public enum Remedy {
     DELETE_TOPIC("To mirror the source topic, delete the destination topic first (kafka-topics --delete)"),
     RESTORE_PUSH_LEADER(
             "Move the leadership back to the previous leader and recover the topic, or push it with --recreate"),
+    GRANT_WRITE("Add that ACL on the source"),
+    MOVE_AT_DRAIN(
+            "Keep transactional producers on the source, stop them for the drain, and then start them on this cluster"),
+    MOVE_APPLICATIONS("Restart them with this cluster as bootstrap.servers"),
+    END_FORWARDING(
+            "Move its producers back to the source, then use kagami mirrors forward with --off",
+            "forward {mirror} --topics {topic} --off"),
     RECREATE_TARGET(
             "Stop the writers on the target, then use kagami mirrors push with --recreate, which salvages the target's own records and copies the topic again",
             "push {mirror} --topics {topic} --recreate"),

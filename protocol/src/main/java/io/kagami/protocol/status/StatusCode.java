@@ -462,7 +462,30 @@ public enum StatusCode {
             Remedy.HAND_OVER_AGAIN),
     HANDOVER_PENDING(
             "the handover has not finished, and the topic is read-only on this cluster: {reason}",
-            Remedy.AWAIT_HANDOVER);
+            Remedy.AWAIT_HANDOVER),
+
+    // Forwarding
+    FORWARD_PLAN(
+            "writes go to the source with the mirror's credentials, which need the ACL {operation} on topic {topic} there"),
+    FORWARD_OFF("the topic refuses writes, so its producers must use the source"),
+    FORWARD_UNPROTECTED(
+            "this cluster has no authorizer, so every client that can connect may write to the source's topic"),
+    FORWARD_DENIED("the source denies the mirror's principal {operation} on {resource}", Remedy.GRANT_WRITE),
+    FORWARD_UNAVAILABLE("writes cannot be forwarded< in partition {partitions}>: {reason}"),
+    FORWARD_UNKNOWN("the writers of partition {partitions} are not known: {reason}"),
+    FORWARD_SETTLING(
+            "partition {partitions} has just begun to forward, changed its leader or missed a response; waiting for late writes"),
+    FORWARD_SWITCHING("a drain or a failover is switching the topic, so forwarding was not changed"),
+    FORWARD_TRANSACTIONAL(
+            "topic {topic} is forwarded to the mirror's source, and transactions cannot be forwarded",
+            Remedy.MOVE_AT_DRAIN),
+    TOPIC_FORWARDED("writes to the topic are forwarded, and would fail without mirroring", Remedy.END_FORWARDING),
+    DIRECT_WRITERS(
+            "{records} of {total} recent records were written to the source directly, by {producers}",
+            Remedy.MOVE_APPLICATIONS),
+    TRANSACTIONAL_WRITERS("transactions are written to the source by {producers}", Remedy.MOVE_AT_DRAIN),
+    GROUPS_ON_SOURCE("these groups have members on the source: {groups}", Remedy.MOVE_APPLICATIONS),
+    SOURCE_GROUPS_UNKNOWN("the groups with members on the source are not known: {reason}");
 
     private static final Map<String, StatusCode> BY_NAME =
             Stream.of(values()).collect(Collectors.toMap(Enum::name, code -> code));

@@ -118,6 +118,17 @@ public final class MirrorHandler {
         return sorted(engine.resume(request.mirror(), request.topics(), request.exclude()));
     }
 
+    CompletionStage<MirrorResponse> forward(MirrorTopicsRequest request) {
+        Set<Permit> permits = validate(PrivateApi.FORWARD_MIRROR_TOPICS, request, Permit.OFF, Permit.DRY_RUN);
+        if (!cluster.image().brokers().tracksDamage()) {
+            throw new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(),
+                    "Forwarding needs the same release on every node. Finish the upgrade first.");
+        }
+        TopicRequest topics = new TopicRequest(request.topics(), request.exclude(), permits);
+        return sorted(coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.forward(topics)));
+    }
+
     CompletionStage<MirrorResponse> recover(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(
                 PrivateApi.RECOVER_MIRROR_TOPICS,

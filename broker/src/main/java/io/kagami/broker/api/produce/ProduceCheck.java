@@ -100,6 +100,12 @@ final class ProduceCheck {
         return (header == null ? body(records) : header).byLog();
     }
 
+    /** For a forwarded batch, whose records the source validates and stamps. Null if it may be sent. */
+    Verdict checkHeader(ByteBuffer records, short version) {
+        Verdict frame = frame(records, version);
+        return frame != null ? frame : header(records, records.position());
+    }
+
     private Verdict frame(ByteBuffer records, short version) {
         int at = records.position();
         int bytes = records.remaining();

@@ -12,9 +12,11 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.Appended;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -59,10 +61,16 @@ public final class ProduceHandler implements Handler {
     private final int inflatedBytesMax;
     private final InstantSource clock;
     private final TransactionalAppends transactions;
+    private final ForwardedWrites forwards;
 
     /** @param inflatedBytesMax what the records of one batch may inflate to while they are checked */
     public ProduceHandler(
-            Partitions partitions, TxnCoordinator transactions, int inflatedBytesMax, InstantSource clock) {
+            Partitions partitions,
+            TxnCoordinator transactions,
+            ForwardedWrites forwards,
+            int inflatedBytesMax,
+            InstantSource clock) {
+        this.forwards = forwards;
         this.transactions = new TransactionalAppends(transactions::within);
         this.partitions = partitions;
         this.inflatedBytesMax = inflatedBytesMax;
@@ -75,6 +83,7 @@ public final class ProduceHandler implements Handler {
         Errors whole = refusal(body);
         Set<Target> seen = new HashSet<>();
         List<CompletableFuture<Void>> pending = new ArrayList<>();
+        List<ForwardedWrites.Batch> forwarded = new ArrayList<>();
         ProduceResponseData response = new ProduceResponseData();
         for (TopicProduceData topic : body.topicData()) {
             TopicProduceResponse answers =
@@ -87,12 +96,15 @@ public final class ProduceHandler implements Handler {
                 } else if (!seen.add(new Target(topic.name(), topic.topicId(), data.index()))) {
                     refuse(answer, Errors.INVALID_REQUEST, "partition " + data.index() + " is named twice");
                 } else {
-                    pending.add(append(topic, data, body, request.version(), answer));
+                    pending.add(write(topic, data, body, request.version(), answer, forwarded));
                 }
             }
             if (!answers.partitionResponses().isEmpty()) {
                 response.responses().add(answers);
             }
+        }
+        if (!forwarded.isEmpty()) {
+            forwards.submit(forwarded, request.frame().capacity(), body.timeoutMs(), session);
         }
         CompletableFuture<Void> all = CompletableFuture.allOf(pending.toArray(new CompletableFuture<?>[0]));
         return all.thenApply(done -> body.acks() == 0 ? silence(response) : response);
@@ -123,12 +135,13 @@ public final class ProduceHandler implements Handler {
     }
 
     /** Ends when the partition's answer is filled in; never fails but for a bug. */
-    private CompletableFuture<Void> append(
+    private CompletableFuture<Void> write(
             TopicProduceData topic,
             PartitionProduceData data,
             ProduceRequestData body,
             short version,
-            PartitionProduceResponse answer) {
+            PartitionProduceResponse answer,
+            List<ForwardedWrites.Batch> forwarded) {
         boolean byId = version >= TOPIC_IDS_FROM;
         Optional<Partition> found =
                 byId ? partitions.get(topic.topicId(), data.index()) : partitions.get(topic.name(), data.index());
@@ -149,8 +162,52 @@ public final class ProduceHandler implements Handler {
             return CompletableFuture.completedFuture(null);
         }
         ByteBuffer batch = RecordBatches.bytes(data.records());
-        Verdict verdict = new ProduceCheck(partition.toString(), partition.rules(), inflatedBytesMax, clock.millis())
-                .check(batch, version);
+        MirrorPartition route = forwards.routeOf(partition, transactional(batch));
+        if (route == null) {
+            return append(partition, batch, body, version, answer);
+        }
+        Verdict refusal = transactional(batch)
+                ? Verdict.refused(
+                        Errors.INVALID_REQUEST,
+                        StatusCode.FORWARD_TRANSACTIONAL.of(partition.topic()).text())
+                : checker(partition).checkHeader(batch, version);
+        if (refusal != null) {
+            refuse(answer, refusal);
+            return CompletableFuture.completedFuture(null);
+        }
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        forwarded.add(new ForwardedWrites.Batch(
+                route,
+                batch,
+                result -> result.isPresent()
+                        ? relay(result.get(), answer)
+                        : append(partition, batch, body, version, answer),
+                done));
+        return done;
+    }
+
+    /** The source's leader hint is left out, because it names a broker of the source. */
+    private static CompletableFuture<Void> relay(PartitionProduceResponse result, PartitionProduceResponse answer) {
+        answer.setErrorCode(result.errorCode())
+                .setErrorMessage(result.errorMessage())
+                .setRecordErrors(result.recordErrors())
+                .setBaseOffset(result.baseOffset())
+                .setLogAppendTimeMs(result.logAppendTimeMs())
+                .setLogStartOffset(result.logStartOffset());
+        return CompletableFuture.completedFuture(null);
+    }
+
+    private ProduceCheck checker(Partition partition) {
+        return new ProduceCheck(partition.toString(), partition.rules(), inflatedBytesMax, clock.millis());
+    }
+
+    private CompletableFuture<Void> append(
+            Partition partition,
+            ByteBuffer batch,
+            ProduceRequestData body,
+            short version,
+            PartitionProduceResponse answer) {
+        Verdict verdict = checker(partition).check(batch, version);
         answer.setLogAppendTimeMs(verdict.appendTimeMs());
         if (!verdict.ok()) {
             refuse(answer, verdict);

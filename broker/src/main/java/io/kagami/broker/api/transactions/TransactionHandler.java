@@ -246,12 +246,13 @@ public final class TransactionHandler {
     }
 
     private Errors mayWrite(TopicPartition at) {
-        if (!has(partitions.image().topics().get(at.topic()), at.partition())) {
+        TopicImage topic = partitions.image().topics().get(at.topic());
+        if (!has(topic, at.partition())) {
             return Errors.UNKNOWN_TOPIC_OR_PARTITION;
         }
-        // Mirrors exist only on a single node, which leads every partition.
+        // This response has no message, so Produce refuses a forwarded topic, with the remedy.
         Optional<Partition> leader = partitions.get(at.topic(), at.partition());
-        return leader.isPresent() && leader.get().mode() == Partition.Mode.MIRRORED
+        return leader.isPresent() && leader.get().mode() == Partition.Mode.MIRRORED && !topic.forwarded()
                 ? Errors.INVALID_REQUEST
                 : Errors.NONE;
     }

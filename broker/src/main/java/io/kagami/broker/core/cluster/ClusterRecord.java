@@ -39,6 +39,7 @@ public sealed interface ClusterRecord
                 ClusterRecord.ProducerIdsRaised,
                 ClusterRecord.SecurityChange,
                 PushRecord,
+                ForwardingSet,
                 ReplicationChange {
     /** Names the cluster; once. */
     record ClusterIdSet(String clusterId) implements ClusterRecord {}

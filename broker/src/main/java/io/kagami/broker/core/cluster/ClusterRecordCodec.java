@@ -109,6 +109,8 @@ public final class ClusterRecordCodec {
             header(out, 14).int64(r.nextProducerId());
         } else if (record instanceof ClusterRecord.SecurityChange r) {
             SecurityCodec.write(header(out, SecurityCodec.typeOf(r)), r);
+        } else if (record instanceof ForwardingSet r) {
+            r.write(out);
         } else if (record instanceof PushRecord r) {
             PushCodec.write(out, r);
         } else if (record instanceof ReplicationChange r) {
@@ -186,6 +188,7 @@ public final class ClusterRecordCodec {
             case 27 -> new OperationStored(in.string(), in.int32(), OperationTable.readOperation(in));
             case 28 -> new RestoresFinished(in.list(in::uuid), in.int64());
             case 29 -> new MirrorsApplied(in.list(() -> new MirrorReplacement(in.string(), in.string(), in.strings())));
+            case ForwardingSet.TYPE -> ForwardingSet.read(in);
             case PushCodec.STARTED, PushCodec.STAGES_CHANGED, PushCodec.PROGRESSED, PushCodec.FINISHED ->
                 PushCodec.read(type, in);
             case SecurityCodec.ACLS, SecurityCodec.CREDENTIALS, SecurityCodec.QUOTAS -> SecurityCodec.read(type, in);

@@ -25,6 +25,8 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.Collections;
@@ -95,6 +97,8 @@ public final class ClusterRules {
             return clusterId(state, r);
         } else if (record instanceof ReplicationChange r) {
             return ReplicationRules.check(state, r).orElse(null);
+        } else if (record instanceof ForwardingSet r) {
+            return r.check(state);
         } else if (record instanceof PushRecord r) {
             return PushRules.check(state, r);
         } else if (record instanceof TopicCreated r) {
@@ -392,6 +396,13 @@ public final class ClusterRules {
                 return Refusal.of(
                         MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR,
                         "Topic '" + name + "' does not belong to the mirror '" + record.mirror() + "'.");
+            }
+            if (record.permits().contains(Permit.DRAIN)
+                    && topic.mirrored()
+                    && topic.forwarding().stage() == Forwarding.Stage.OPEN) {
+                return Refusal.of(
+                        MirrorError.INVALID_CLUSTER_MIRROR_STATE,
+                        "Topic '" + name + "' has begun to forward writes during the drain. Repeat the drain.");
             }
             if (topic.desired() == Desired.STOPPED && record.desired() != Desired.STOPPED) {
                 return Refusal.of(

@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.Forwarding;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -13,7 +14,7 @@ import org.apache.kafka.common.Uuid;
 /** A whole {@link ClusterState} as bytes: {@code int16 version | fields}; sorted, so that equal states give equal bytes. */
 public final class ClusterSnapshot {
     private static final short VERSION = 10;
-    /** Has no directory stamps, lost replicas, incidents, operations or pushes. It is still written while a cluster has nodes that cannot read a later one. */
+    /** Has no directory stamps, lost replicas, incidents, operations, pushes or forwarding. It is still written while a cluster has nodes that cannot read a later one. */
     private static final short VERSION_9 = 9;
     /** Has no {@link Mirroring} either, and is written for the same reason. */
     private static final short VERSION_8 = 8;
@@ -138,6 +139,9 @@ public final class ClusterSnapshot {
         });
         if (version >= VERSION) {
             out.list(Stream.ofNullable(topic.push()).toList(), push -> PushCodec.write(out, push));
+            out.string(topic.forwarding().stage().name())
+                    .int32(topic.forwarding().namespace())
+                    .int64(topic.forwarding().index());
         }
     }
 
@@ -164,6 +168,10 @@ public final class ClusterSnapshot {
                                 ? in.list(() -> PushCodec.readPush(in)).stream()
                                         .findFirst()
                                         .orElse(null)
-                                : null);
+                                : null)
+                .withForwarding(
+                        version >= VERSION
+                                ? new Forwarding(Forwarding.Stage.valueOf(in.string()), in.int32(), in.int64())
+                                : Forwarding.NONE);
     }
 }

@@ -26,6 +26,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.ArrayList;
@@ -289,7 +290,8 @@ public final class ClusterState implements ClusterImage {
                         r.mirror() == null ? 0 : index,
                         Set.of(),
                         created(aboveThoseBefore(r), r.replicas(), r.mirror() != null),
-                        null));
+                        null,
+                        Forwarding.NONE));
                 assign(change -> change.settle(topic(r.id())));
             } else if (record instanceof TopicDeleted r) {
                 retire(topic(r.id()));
@@ -365,6 +367,8 @@ public final class ClusterState implements ClusterImage {
                 });
             } else if (record instanceof RestoresFinished r) {
                 finishRestores(r);
+            } else if (record instanceof ForwardingSet r) {
+                r.apply(result(), index).forEach(this::put);
             } else if (record instanceof PushRecord r) {
                 PushRules.apply(result(), index, r).forEach(this::put);
             } else if (record instanceof OperationStored r) {
@@ -478,7 +482,8 @@ public final class ClusterState implements ClusterImage {
         private void adopt(TopicImage topic, TopicAdopted record) {
             put(withMirror(topic, record.mirror(), Desired.MIRRORING, record.sourceTopicId(), index, record.permits())
                     .mapPartitions(MirroringRules::started)
-                    .withPush(null));
+                    .withPush(null)
+                    .withForwarding(Forwarding.NONE));
         }
 
         private void finishRestores(RestoresFinished record) {
@@ -505,6 +510,7 @@ public final class ClusterState implements ClusterImage {
         private void deleteMirror(String name) {
             for (TopicImage topic : topicIndex.topicsOf(name).values()) {
                 put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, Set.of())
+                        .withForwarding(Forwarding.NONE)
                         .mapPartitions(partition -> partition.with(partition
                                 .mirroring()
                                 .released(partition.mirroring().releasedAtMs()))));
@@ -545,7 +551,8 @@ public final class ClusterState implements ClusterImage {
                     topic.desiredIndex(),
                     topic.permits(),
                     topic.partitionImages(),
-                    topic.push());
+                    topic.push(),
+                    topic.forwarding());
         }
 
         private static TopicImage withMirror(
@@ -566,7 +573,8 @@ public final class ClusterState implements ClusterImage {
                     desiredIndex,
                     permits,
                     topic.partitionImages(),
-                    topic.push());
+                    topic.push(),
+                    topic.forwarding());
         }
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.PushProgress;
@@ -77,7 +78,7 @@ public final class PushRules {
         return state.topic(topicId).map(TopicImage::push).filter(push -> push.index() == index);
     }
 
-    private static Refusal checkTerm(ClusterState state, String mirror, int term) {
+    static Refusal checkTerm(ClusterState state, String mirror, int term) {
         return state.mirrors().containsKey(mirror) && state.coordinatorTerm(mirror) == term
                 ? null
                 : Refusal.of(Errors.NOT_COORDINATOR, "the mirror has a new coordinator");
@@ -174,6 +175,7 @@ public final class PushRules {
                 index,
                 Set.of(Permit.HANDOVER, Permit.COPY_BACK),
                 partitions,
-                null);
+                null,
+                Forwarding.NONE);
     }
 }

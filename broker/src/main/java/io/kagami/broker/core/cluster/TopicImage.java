@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Push;
 import java.util.AbstractList;
@@ -35,7 +36,8 @@ public record TopicImage(
         long desiredIndex,
         Set<Permit> permits,
         List<PartitionImage> partitionImages,
-        Push push) {
+        Push push,
+        Forwarding forwarding) {
     public TopicImage {
         configs = OwnTopics.settings(name, configs);
         partitionImages = List.copyOf(partitionImages);
@@ -66,7 +68,8 @@ public record TopicImage(
                 created(leaderEpochs, List.of()).stream()
                         .map(partition -> mirror == null ? partition : MirroringRules.started(partition))
                         .toList(),
-                null);
+                null,
+                Forwarding.NONE);
     }
 
     /** @param replicas of each partition, or empty to leave them unassigned */
@@ -102,7 +105,18 @@ public record TopicImage(
 
     TopicImage withPartitions(List<PartitionImage> changed) {
         return new TopicImage(
-                name, id, incarnation, configs, mirror, desired, sourceTopicId, desiredIndex, permits, changed, push);
+                name,
+                id,
+                incarnation,
+                configs,
+                mirror,
+                desired,
+                sourceTopicId,
+                desiredIndex,
+                permits,
+                changed,
+                push,
+                forwarding);
     }
 
     TopicImage withPush(Push changed) {
@@ -117,6 +131,23 @@ public record TopicImage(
                 desiredIndex,
                 permits,
                 partitionImages,
+                changed,
+                forwarding);
+    }
+
+    TopicImage withForwarding(Forwarding changed) {
+        return new TopicImage(
+                name,
+                id,
+                incarnation,
+                configs,
+                mirror,
+                desired,
+                sourceTopicId,
+                desiredIndex,
+                permits,
+                partitionImages,
+                push,
                 changed);
     }
 
@@ -134,6 +165,10 @@ public record TopicImage(
     /** Read-only for clients: in a mirror and not desired STOPPED. */
     public boolean mirrored() {
         return mirror != null && desired != Desired.STOPPED;
+    }
+
+    public boolean forwarded() {
+        return mirrored() && forwarding.isOn();
     }
 
     public boolean pushed() {

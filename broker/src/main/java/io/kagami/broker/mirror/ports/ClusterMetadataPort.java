@@ -14,6 +14,7 @@ import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicAdopted;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.ClusterRules;
+import io.kagami.broker.core.cluster.ForwardingSet;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
@@ -25,6 +26,7 @@ import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.ports.Leadership;
@@ -140,7 +142,8 @@ public final class ClusterMetadataPort implements LocalCluster {
                 topic.desired(),
                 topic.sourceTopicId(),
                 topic.desiredIndex(),
-                topic.permits());
+                topic.permits(),
+                topic.forwarding());
     }
 
     @Override
@@ -287,6 +290,15 @@ public final class ClusterMetadataPort implements LocalCluster {
             done = done.thenCompose(earlier -> cluster.propose(part)).thenApply(image -> null);
         }
         return done;
+    }
+
+    @Override
+    public CompletionStage<?> setForwarding(
+            String mirror, int term, List<LocalTopic> topics, Forwarding.Stage from, Forwarding.Stage to) {
+        return topics.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : cluster.propose(new ForwardingSet(
+                        mirror, term, topics.stream().map(LocalTopic::topicId).toList(), from, to));
     }
 
     @Override

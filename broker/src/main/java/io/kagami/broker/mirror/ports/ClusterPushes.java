@@ -124,14 +124,6 @@ public final class ClusterPushes implements LocalPushes, AutoCloseable {
         return readers;
     }
 
-    @Override
-    public Runnable onAppend(MirrorPartition partition, long highWatermark, Runnable wake) {
-        return partitions
-                .get(partition.topicId(), partition.partition())
-                .map(local -> local.onChange(highWatermark, wake))
-                .orElse(() -> {});
-    }
-
     /** Does not interrupt, because that would close a segment's file. */
     @Override
     public void close() {

@@ -14,6 +14,7 @@ import io.kagami.log.SalvageFile;
 import io.kagami.log.StartDigest;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.Salvaged;
 import io.kagami.mirror.ports.LocalPartitions;
@@ -303,5 +304,21 @@ public final class LocalBroker implements LocalPartitions {
                     new NotLeaderOrFollowerException("This broker does not lead " + partition + "."));
         }
         return work.apply(local.get());
+    }
+
+    @Override
+    public Runnable onCommit(MirrorPartition partition, long highWatermark, Runnable wake) {
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .map(local -> local.onChange(highWatermark, wake))
+                .orElse(() -> {});
+    }
+
+    @Override
+    public ProducerEntry producer(MirrorPartition partition, long producerId) {
+        return partitions
+                .get(partition.topicId(), partition.partition())
+                .map(local -> local.producer(producerId))
+                .orElseGet(() -> ProducerEntry.unknown(producerId));
     }
 }

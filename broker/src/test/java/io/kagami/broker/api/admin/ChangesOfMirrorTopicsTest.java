@@ -6,6 +6,7 @@ import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.api.coordinators.GroupApis;
+import io.kagami.broker.api.produce.ForwardedWrites;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
@@ -220,7 +221,16 @@ class ChangesOfMirrorTopicsTest {
                         Map.of()),
                 (topic, partition) -> true,
                 Admissions.in(directory)));
-        handlers.put(ApiTable.PRODUCE, new ProduceHandler(partitions, groups.transactions(), 1 << 20, clock));
+        handlers.put(
+                ApiTable.PRODUCE,
+                new ProduceHandler(
+                        partitions,
+                        groups.transactions(),
+                        new ForwardedWrites(partitions, (mirror, writes) -> {
+                            throw new AssertionError("No topic is forwarded.");
+                        }),
+                        1 << 20,
+                        clock));
         handlers.put(new DeleteRecordsRequestData().apiKey(), new DeleteRecordsHandler(partitions));
         cluster.propose(new MirrorCreated("m", Map.of("bootstrap.servers", "there:9092")))
                 .toCompletableFuture()

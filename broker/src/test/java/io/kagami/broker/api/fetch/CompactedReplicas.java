@@ -32,6 +32,7 @@ import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.Forwarding;
 import io.kagami.protocol.codec.SliceRecords;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
@@ -164,7 +165,18 @@ final class CompactedReplicas implements AutoCloseable {
         image = new Image(Map.of(
                 "t",
                 new TopicImage(
-                        "t", ID, 1, Map.of(), null, null, Uuid.ZERO_UUID, 0, Set.of(), List.of(partition), null)));
+                        "t",
+                        ID,
+                        1,
+                        Map.of(),
+                        null,
+                        null,
+                        Uuid.ZERO_UUID,
+                        0,
+                        Set.of(),
+                        List.of(partition),
+                        null,
+                        Forwarding.NONE)));
         Stream.of(nodes).filter(node -> node != null).forEach(node -> node.table()
                 .follow(before, image));
     }

@@ -1,0 +1,145 @@
+package io.kagami.broker.api.produce;
+
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.net.Session;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.Partitions;
+import io.kagami.mirror.Stages;
+import io.kagami.mirror.ports.ClientWrite;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+
+/** Passes the batches of forwarded partitions to their mirrors, and bounds the requests that wait for them. Thread-safe. */
+public final class ForwardedWrites {
+    /** Of one mirror. Above it, batches are refused. */
+    private static final long WAITING_BYTES_MAX = 64 << 20;
+
+    /** Above it, a connection's next request is delayed, so that a fast producer gets backpressure before errors. */
+    private static final long WAITING_BYTES_SOFT = 16 << 20;
+
+    private static final int DELAY_MS_MAX = 500;
+
+    /** The objects that a waiting batch keeps on the heap. */
+    private static final int BATCH_OVERHEAD_BYTES = 1024;
+
+    /** After an error, the mirror must see the producer's next batches even if the partition has become writable. */
+    private static final long ORDER_GUARD_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+    private record Route(int batches, long guardedUntilNanos) {
+        Route plus(Route other) {
+            return new Route(batches + other.batches, Math.max(guardedUntilNanos, other.guardedUntilNanos)).orNull();
+        }
+
+        Route orNull() {
+            return batches > 0 || Platform.nanoTime() < guardedUntilNanos ? this : null;
+        }
+    }
+
+    private final Partitions partitions;
+    private final BiConsumer<String, List<ClientWrite>> mirrors;
+    private final Map<String, Long> waitingBytes = new ConcurrentHashMap<>();
+
+    /** The partitions with batches in a mirror, which later batches must not overtake at the switch. */
+    private final Map<PartitionId, Route> routes = new ConcurrentHashMap<>();
+
+    public ForwardedWrites(Partitions partitions, BiConsumer<String, List<ClientWrite>> mirrors) {
+        this.partitions = partitions;
+        this.mirrors = mirrors;
+    }
+
+    /** Null if the batch is for the local log. */
+    MirrorPartition routeOf(Partition partition, boolean transactional) {
+        if (partition.mode() == Partition.Mode.WRITABLE
+                && (transactional
+                        || routes.isEmpty()
+                        || routes.computeIfPresent(
+                                        new PartitionId(partition.topicId(), partition.partition()),
+                                        (id, route) -> route.orNull())
+                                == null)) {
+            return null;
+        }
+        return partitions
+                .image()
+                .topic(partition.topicId())
+                .filter(topic -> topic.forwarding().isOn())
+                .map(topic -> new MirrorPartition(topic.mirror(), topic.name(), topic.id(), partition.partition()))
+                .orElse(null);
+    }
+
+    /**
+     * One forwarded batch of a request.
+     *
+     * @param onResult see {@link ClientWrite#result}
+     * @param done completes with the stage that {@code onResult} returns
+     */
+    record Batch(
+            MirrorPartition id,
+            ByteBuffer bytes,
+            Function<Optional<PartitionProduceResponse>, CompletionStage<Void>> onResult,
+            CompletableFuture<Void> done) {}
+
+    /** The whole frame counts, because it stays until the last of its batches has a response. */
+    void submit(List<Batch> batches, int frameBytes, int timeoutMs, Session session) {
+        batches.stream()
+                .collect(Collectors.groupingBy(batch -> batch.id().mirror()))
+                .forEach((mirror, own) -> {
+                    long bytes = frameBytes + (long) BATCH_OVERHEAD_BYTES * own.size();
+                    long before = waitingBytes.merge(mirror, bytes, Long::sum) - bytes;
+                    if (before > WAITING_BYTES_SOFT) {
+                        session.throttle((int) Math.min(
+                                DELAY_MS_MAX,
+                                DELAY_MS_MAX
+                                        * (before - WAITING_BYTES_SOFT)
+                                        / (WAITING_BYTES_MAX - WAITING_BYTES_SOFT)));
+                    }
+                    Tasks.all(own.stream().map(Batch::done).toList())
+                            .whenComplete((done, failure) -> waitingBytes.computeIfPresent(
+                                    mirror, (name, sum) -> sum == bytes ? null : sum - bytes));
+                    mirrors.accept(
+                            mirror,
+                            own.stream()
+                                    .map(batch -> new ClientWrite(
+                                            batch.id(),
+                                            session,
+                                            batch.bytes().slice(),
+                                            timeoutMs,
+                                            before < WAITING_BYTES_MAX,
+                                            hold(batch)))
+                                    .toList());
+                });
+    }
+
+    private CompletableFuture<Optional<PartitionProduceResponse>> hold(Batch batch) {
+        PartitionId id = new PartitionId(batch.id().topicId(), batch.id().partition());
+        routes.merge(id, new Route(1, Long.MIN_VALUE), Route::plus);
+        CompletableFuture<Optional<PartitionProduceResponse>> result = new CompletableFuture<>();
+        Stages.forward(
+                result.thenCompose(response -> {
+                    try {
+                        return batch.onResult().apply(response);
+                    } finally {
+                        boolean failed =
+                                response.filter(found -> found.errorCode() != 0).isPresent();
+                        routes.merge(
+                                id,
+                                new Route(-1, failed ? Platform.nanoTime() + ORDER_GUARD_NANOS : Long.MIN_VALUE),
+                                Route::plus);
+                    }
+                }),
+                batch.done());
+        return result;
+    }
+}

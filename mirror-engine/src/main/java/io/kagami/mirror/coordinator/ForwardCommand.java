@@ -1,0 +1,123 @@
+package io.kagami.mirror.coordinator;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Flow;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Stages;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding.Stage;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.TargetClient;
+import io.kagami.mirror.source.WriteAccess;
+import io.kagami.mirror.status.ForwardStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Turns forwarding on or off. Used on the mirror's loop only. */
+record ForwardCommand(MirrorContext mirror, int term, SourceCluster source, PartitionLeaders leaders) {
+    CompletableFuture<List<TopicResult>> run(List<LocalTopic> topics, Set<Permit> permits) {
+        boolean off = permits.contains(Permit.OFF);
+        CompletableFuture<Map<String, Notice>> checked = off
+                ? completedFuture(Map.of())
+                : refusals(topics.stream().map(LocalTopic::name).toList());
+        return checked.thenCompose(refusals -> {
+            boolean dryRun = permits.contains(Permit.DRY_RUN);
+            return store(
+                            topics.stream()
+                                    .filter(topic -> !dryRun && !refusals.containsKey(topic.name()))
+                                    .toList(),
+                            off)
+                    .thenApply(stored -> topics.stream()
+                            .map(topic -> result(topic.name(), refusals.get(topic.name()), off, dryRun))
+                            .toList());
+        });
+    }
+
+    private CompletableFuture<Map<String, Notice>> refusals(List<String> topics) {
+        return Stages.<StatusSnapshot>of(result -> leaders.statuses(topics, result::complete))
+                .thenCompose(statuses -> {
+                    Map<String, Notice> refusals = new HashMap<>();
+                    statuses.all().forEach(part -> {
+                        String problem = part.isUnknown()
+                                ? part.note()
+                                : ForwardStatus.lagProblem(
+                                        part.reportedPhase(),
+                                        part.fetch(),
+                                        mirror.executor().nowMs());
+                        if (problem != null) {
+                            refusals.putIfAbsent(
+                                    part.id().topic(),
+                                    StatusCode.FORWARD_UNAVAILABLE
+                                            .of(problem)
+                                            .with("partitions", part.id().partition()));
+                        }
+                    });
+                    List<String> healthy = topics.stream()
+                            .filter(topic -> !refusals.containsKey(topic))
+                            .toList();
+                    return WriteAccess.missing(new TargetClient(new Flow(mirror.executor()), source), healthy)
+                            .handle((missing, failure) -> {
+                                if (failure == null) {
+                                    refusals.putAll(missing);
+                                } else {
+                                    healthy.forEach(topic -> refusals.put(
+                                            topic,
+                                            StatusCode.FORWARD_UNAVAILABLE.of(Texts.reason(Causes.of(failure)))));
+                                }
+                                return refusals;
+                            });
+                });
+    }
+
+    /** Waits for all brokers, because a leader with older metadata gives producers a permanent error. */
+    private CompletableFuture<Void> store(List<LocalTopic> topics, boolean off) {
+        if (topics.isEmpty()) {
+            return completedFuture(null);
+        }
+        return new Flow(mirror.executor())
+                .on(mirror.cluster()
+                        .setForwarding(
+                                mirror.name(),
+                                term,
+                                topics,
+                                off ? Stage.OPEN : Stage.OFF,
+                                off ? Stage.OFF : Stage.OPEN))
+                .thenCompose(stored -> Stages.of(
+                        done -> leaders.broadcast(LeaderCalls::applyDesiredStates, () -> done.complete(null))));
+    }
+
+    private TopicResult result(String name, Notice refusal, boolean off, boolean dryRun) {
+        if (refusal != null) {
+            return refusal.is(StatusCode.FORWARD_DENIED)
+                    ? TopicResult.of(name, Errors.TOPIC_AUTHORIZATION_FAILED, refusal)
+                    : TopicResults.invalidState(name, refusal);
+        }
+        if (!dryRun
+                && mirror.cluster()
+                        .topic(name)
+                        .filter(topic -> topic.desired() != Desired.STOPPED && topic.isForwarded() != off)
+                        .isEmpty()) {
+            return TopicResults.invalidState(name, StatusCode.FORWARD_SWITCHING.of());
+        }
+        Notice plan = off ? StatusCode.FORWARD_OFF.of() : StatusCode.FORWARD_PLAN.of(AclOperation.WRITE, name);
+        return off || mirror.cluster().acls().hasAuthorizer()
+                ? TopicResult.of(name, Errors.NONE, plan)
+                : TopicResult.of(name, Errors.NONE, plan, StatusCode.FORWARD_UNPROTECTED.of());
+    }
+}

@@ -1,0 +1,296 @@
+package io.kagami.mirror.forward;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ProducerAlias;
+import io.kagami.log.core.ProducerEntry;
+import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.ports.ClientWrite;
+import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.status.ForwardStatus;
+import io.kagami.protocol.records.PlainBatches;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.PriorityQueue;
+import java.util.Queue;
+import java.util.function.Predicate;
+import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
+
+/**
+ * One forwarded partition, for as long as this node leads it. A write is acknowledged only when this cluster has committed its copy, so no stop can lose it.
+ * Used on the mirror's loop only.
+ */
+final class PartitionForward {
+    /** Covers a deposed leader's lease, and the way of its last request. */
+    private static final long FENCE_MS = ForwardContext.LEASE_MS + 4_000;
+
+    private static final long TROUBLE_SHOWN_MS = 10_000;
+    private static final int IDLE_QUEUES_MAX = 1_000;
+
+    /** Where a write goes now. */
+    enum Route {
+        SOURCE,
+        WAIT,
+        FAIL,
+        LOCAL
+    }
+
+    private record Appended(PendingWrite write, PartitionProduceResponse response) {
+        long lastOffset() {
+            return response.baseOffset() + write.records() - 1;
+        }
+    }
+
+    private final ForwardContext context;
+    private final LeaderContext mirror;
+    private final MirrorPartition id;
+    private final int electedEpoch;
+    private final int namespace;
+    private final CopyHealth health;
+    private final RecentWriters writers;
+
+    /** By producer id, or else by connection. */
+    private final Map<Object, ProducerQueue> queues = new LinkedHashMap<>();
+
+    /** Writes that the source has and this cluster has not committed. */
+    private final Queue<Appended> returning = new PriorityQueue<>(Comparator.comparingLong(Appended::lastOffset));
+
+    private Runnable cancelWake = () -> {};
+    private int sent;
+    private long fenceMs;
+
+    /** Why the last write has failed, or null. */
+    private String trouble;
+
+    private long troubleAtMs;
+
+    PartitionForward(ForwardContext context, MirrorPartition id, int namespace) {
+        this.context = context;
+        this.mirror = context.mirror();
+        this.id = id;
+        this.electedEpoch = mirror.leadership().electedEpoch(id);
+        this.namespace = namespace;
+        this.fenceMs = context.nowMs() + FENCE_MS;
+        this.writers = new RecentWriters(this::isOwn, fenceMs - Drain.STILL_MS);
+        this.health = new CopyHealth(context, id, batches -> {
+            if (isForwarded()) {
+                mirror.meters().forward().writtenDirectly(writers.onBatches(batches, context.nowMs()));
+            }
+        });
+    }
+
+    MirrorPartition id() {
+        return id;
+    }
+
+    /** Null if this leadership or this migration has ended. */
+    private LocalTopic topic() {
+        LocalTopic topic = mirror.cluster().topic(id.topic()).orElse(null);
+        return topic != null
+                        && topic.forwarding().namespace() == namespace
+                        && electedEpoch != Leadership.NONE
+                        && mirror.leadership().electedEpoch(id) == electedEpoch
+                ? topic
+                : null;
+    }
+
+    boolean isCurrent() {
+        return topic() != null;
+    }
+
+    boolean isForwarded() {
+        LocalTopic topic = topic();
+        return topic != null && topic.isForwarded();
+    }
+
+    /** Whether the log may no longer be a copy of the source's. */
+    boolean hasEnded() {
+        LocalTopic topic = topic();
+        return topic == null || topic.desired() == Desired.STOPPED;
+    }
+
+    Route route() {
+        LocalTopic topic = topic();
+        if (topic == null) {
+            return Route.FAIL;
+        }
+        if (topic.desired() == Desired.STOPPED) {
+            return mirror.leadership().released(id) && returning.isEmpty() ? Route.LOCAL : Route.WAIT;
+        }
+        return switch (topic.forwarding().stage()) {
+            case OFF -> Route.LOCAL;
+            case CLOSED -> Route.WAIT;
+            case OPEN -> health.problem() == null ? Route.SOURCE : health.hasLastingProblem() ? Route.FAIL : Route.WAIT;
+        };
+    }
+
+    private boolean isOwn(long producerId) {
+        long original = ProducerAlias.original(producerId, namespace);
+        return ProducerAlias.isAlias(producerId)
+                && (original >>> Integer.SIZE == 0 || queues.containsKey(original) || queues.containsKey(producerId));
+    }
+
+    ProducerEntry stored(long producerId) {
+        return mirror.local()
+                .producer(id, mirror.leadership().released(id) ? producerId : ProducerAlias.of(producerId, namespace));
+    }
+
+    void add(ClientWrite write) {
+        long producerId = BatchHeader.producerId(write.batch(), 0);
+        queues.computeIfAbsent(
+                        producerId < 0 ? write.connection() : producerId, key -> new ProducerQueue(this, context))
+                .add(write);
+    }
+
+    /** Returns false unless the mirror has already copied this batch. */
+    boolean acceptDuplicate(PendingWrite write) {
+        ProducerEntry.Batch copy = write.isIdempotent()
+                ? stored(write.producerId())
+                        .appended(
+                                write.epoch(),
+                                write.sequence(),
+                                ProducerEntry.plus(write.sequence(), write.records() - 1))
+                : null;
+        if (copy != null) {
+            await(new Appended(
+                    write,
+                    new PartitionProduceResponse()
+                            .setBaseOffset(copy.firstOffset())
+                            .setLogAppendTimeMs(copy.timestampMs())));
+        }
+        return copy != null;
+    }
+
+    void onSending(PendingWrite write) {
+        sent++;
+        if (write.isIdempotent()) {
+            PlainBatches.stamp(
+                    write.client().batch(),
+                    ProducerAlias.of(write.producerId(), namespace),
+                    write.epoch(),
+                    write.sequence());
+        } else {
+            writers.expectAnonymous(write.records());
+        }
+    }
+
+    void onAppended(PendingWrite write, PartitionProduceResponse response) {
+        sent--;
+        trouble = null;
+        await(new Appended(write, response));
+    }
+
+    /** @param reason null if only this batch is at fault */
+    void onRejected(PendingWrite write, String reason) {
+        sent--;
+        writers.expectAnonymous(write.isIdempotent() ? 0 : -write.records());
+        onTrouble(reason);
+    }
+
+    void onUnknownOutcome(String reason) {
+        sent--;
+        fenceMs = context.nowMs() + FENCE_MS;
+        onTrouble(reason);
+    }
+
+    void onTrouble(String reason) {
+        trouble = reason;
+        troubleAtMs = context.nowMs();
+    }
+
+    private void await(Appended appended) {
+        boolean first =
+                returning.isEmpty() || appended.lastOffset() < returning.peek().lastOffset();
+        returning.add(appended);
+        if (first) {
+            watch();
+        }
+    }
+
+    private void watch() {
+        cancelWake.run();
+        cancelWake = returning.isEmpty()
+                ? () -> {}
+                : mirror.local().onCommit(id, returning.peek().lastOffset(), () -> mirror.executor()
+                        .post(this::acknowledge));
+    }
+
+    private void acknowledge() {
+        // In this order, the high watermark cannot include the control records of a stop.
+        Optional<Position> log = mirror.local().position(id);
+        if (hasEnded()) {
+            failReturning(Long.MAX_VALUE, "the partition's leader or state has changed");
+        } else if (log.isPresent()) {
+            while (!returning.isEmpty()
+                    && returning.peek().lastOffset() < log.get().highWatermark()) {
+                Appended done = returning.remove();
+                mirror.meters()
+                        .forward()
+                        .acknowledged(done.write().bytes(), done.write().records());
+                done.write().client().result().complete(Optional.of(done.response()));
+            }
+            watch();
+        }
+    }
+
+    private void failReturning(long dueMs, String reason) {
+        Predicate<Appended> due = each -> each.write().deadlineMs() <= dueMs;
+        List<Appended> failed = returning.stream().filter(due).toList();
+        returning.removeIf(due);
+        failed.forEach(each -> each.write().queue().fail(each.write(), ClientWrite.UNKNOWN_OUTCOME, reason));
+    }
+
+    /** Follows the metadata and the deadlines. Returns whether writes remain. */
+    boolean advance() {
+        if (!returning.isEmpty()) {
+            acknowledge();
+            failReturning(context.nowMs(), "the mirror has not copied it back in time");
+        }
+        boolean crowded = queues.size() > IDLE_QUEUES_MAX;
+        queues.values().removeIf(queue -> !queue.isBusy() && (crowded || queue.isUnused()));
+        queues.values().stream().filter(ProducerQueue::isBusy).forEach(ProducerQueue::advance);
+        if (queues.isEmpty() && context.nowMs() >= fenceMs && health.problem() == null) {
+            writers.expectNothing();
+        }
+        return !returning.isEmpty() || queues.values().stream().anyMatch(ProducerQueue::isBusy);
+    }
+
+    boolean hasProducers() {
+        return !queues.isEmpty();
+    }
+
+    /** Null if writes succeed. */
+    String problem() {
+        return health.problem() != null
+                ? health.problem()
+                : context.nowMs() - troubleAtMs < TROUBLE_SHOWN_MS ? trouble : null;
+    }
+
+    ForwardStatus status() {
+        LocalTopic topic = topic();
+        return topic == null
+                ? ForwardStatus.unknown(id, "its leader is changing")
+                : new ForwardStatus(
+                        id,
+                        topic.forwarding().index(),
+                        problem(),
+                        context.nowMs() < fenceMs,
+                        sent + returning.size(),
+                        context.fetch(id)
+                                .map(fetch -> fetch.status(Optional.empty()).mirroredEnd())
+                                .orElse(-1L),
+                        writers.at(context.nowMs()));
+    }
+
+    void close() {
+        failReturning(Long.MAX_VALUE, ForwardLeader.CLOSED);
+        queues.values().forEach(queue -> queue.refuseWaiting(ForwardLeader.CLOSED));
+    }
+}
