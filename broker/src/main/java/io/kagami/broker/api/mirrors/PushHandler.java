@@ -76,11 +76,27 @@ public final class PushHandler {
             boolean starts = kind == Kind.PUSH && !permits.contains(Permit.OFF);
             List<String> names =
                     repeated ? List.of() : select(request, candidates(image, request.mirror(), starts, access), starts);
+            requireSameTopics(request, image, id);
             names.forEach(name -> authorize(name, access, kind == Kind.PUSH ? AclOperation.READ : AclOperation.ALTER));
             return coordinators.run(
                     request.mirror(),
                     new OperationRequest(id, kind, new TopicRequest(names, List.of(), permits), timeoutMs));
         });
+    }
+
+    /** A pattern may match other topics when its request is repeated, but a name cannot. */
+    private static void requireSameTopics(MirrorTopicsRequest request, ClusterImage image, String id) {
+        List<String> named = request.topics().stream()
+                .filter(word ->
+                        request.exclude().isEmpty() && TopicSelector.plainName(word) && !word.equals(TopicSelector.ALL))
+                .toList();
+        MirrorHandler.require(
+                image.operations().of(request.mirror()).stream()
+                        .filter(stored -> stored.status().id().equals(id) && !stored.hasEnded())
+                        .allMatch(stored -> Set.copyOf(
+                                        stored.request().selection().topics())
+                                .containsAll(named)),
+                "The operation id " + id + " belongs to another command. Use a new id.");
     }
 
     /** The topics that a pattern can select. */
