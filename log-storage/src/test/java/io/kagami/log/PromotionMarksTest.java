@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.ControlRecord;
+import io.kagami.log.core.ProducerAlias;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.disk.FileDisk;
 import java.io.IOException;
@@ -194,5 +195,24 @@ class PromotionMarksTest {
         assertThat(log.append(batch().producer(13, 0, 0).records(3).build(), EPOCH)
                         .duplicate())
                 .isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aForwardedProducerContinuesUnderItsOwnIdWhichTheSourceHasUsedToo(boolean clean) throws IOException {
+        long offset = log.view().endOffset();
+        mirrored(batch().producer(ProducerAlias.of(13, 77), 0, 0).records(2));
+        log.abortOpen(EPOCH);
+        log.resetProducers(EPOCH, 77);
+        log.resetProducers(EPOCH + 1, 77);
+        reopen(clean);
+
+        Appended retry = log.append(batch().producer(13, 0, 0).records(2).build(), EPOCH + 1);
+        assertThat(retry.duplicate()).isTrue();
+        assertThat(retry.baseOffset()).isEqualTo(offset);
+        assertThat(log.append(batch().producer(13, 0, 2).build(), EPOCH + 1).duplicate())
+                .isFalse();
+        assertThat(log.producers().ids()).containsExactlyInAnyOrder(13L, ProducerAlias.of(13, 77));
+        assertThat(log.view().maxProducerId()).isEqualTo(13);
     }
 }

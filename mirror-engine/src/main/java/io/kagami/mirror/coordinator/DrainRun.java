@@ -114,6 +114,17 @@ final class DrainRun {
         round();
     }
 
+    /** Ends the whole drain if it has one of these topics, unless it is switching them. Returns all its topics in that case. */
+    List<String> cancel(Set<String> topics) {
+        List<String> own = hasEnded() ? List.of() : names();
+        if (own.stream().noneMatch(topics::contains)) {
+            return List.of();
+        }
+        own.forEach(name -> stop.add(TopicResults.invalidState(name, StatusCode.DRAIN_CANCELLED.of())));
+        stop.operation().finish();
+        return own;
+    }
+
     private boolean hasEnded() {
         return state.step() == Step.END || stop.operation().hasEnded();
     }

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Validates the topics of pause, resume and recover commands and stores their desired state. Used on the mirror's loop only. */
@@ -25,10 +26,17 @@ final class MirrorCommands {
     private final PartitionLeaders leaders;
     private final Discovery discovery;
     private final Syncs syncs;
+    private final StopCommands stops;
     private final CommandResults outcomes;
 
     MirrorCommands(
-            MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, Discovery discovery, Syncs syncs) {
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Discovery discovery,
+            Syncs syncs,
+            StopCommands stops) {
+        this.stops = stops;
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
@@ -93,6 +101,11 @@ final class MirrorCommands {
     void change(TopicSelection selected, Desired to, CompletableFuture<List<TopicResult>> response) {
         List<TopicResult> results = new ArrayList<>(selected.refused());
         List<String> toChange = new ArrayList<>();
+        // A pause cancels a drain, also of a topic that it cannot pause.
+        Set<String> cancelled = stops.cancelDrains(selected.topics().stream()
+                .filter(topic -> to == Desired.PAUSED && topic.isForwarded())
+                .map(LocalTopic::name)
+                .collect(Collectors.toSet()));
         for (LocalTopic topic : selected.topics()) {
             String rule = to == Desired.MIRRORING ? mirror.config().exclude().excludedBy(topic.name()) : null;
             if (rule != null && topic.desired() == Desired.PAUSED) {
@@ -100,7 +113,10 @@ final class MirrorCommands {
                 continue;
             }
             if (to == Desired.PAUSED && topic.isForwarded()) {
-                results.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_FORWARDED.of()));
+                results.add(TopicResults.invalidState(
+                        topic.name(),
+                        (cancelled.contains(topic.name()) ? StatusCode.DRAIN_CANCELLED : StatusCode.TOPIC_FORWARDED)
+                                .of()));
             } else if (topic.desired() == to) {
                 String already = to == Desired.PAUSED ? "the topic was already paused" : "the topic was not paused";
                 results.add(new TopicResult(topic.name(), Errors.NONE.code(), already));

@@ -82,7 +82,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 leaders,
                 new ForwardReports(leaders, topics -> CompletableFuture.completedFuture(Map.of())));
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts, switchovers);
-        this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs);
+        this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.pushes = new Pushes(mirror, term, source, peers);
         this.operations = new Operations(mirror, term, this::command);

@@ -26,7 +26,9 @@ import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
@@ -59,6 +61,7 @@ final class StopCommands {
     private final Receipts receipts;
     private final Switchovers switchovers;
     private final List<Waiting> waiting = new ArrayList<>();
+    private final Map<Operation, DrainRun> drains = new LinkedHashMap<>();
 
     /** @param unfinished the topics that had no receipt when they were last checked */
     private record Waiting(PendingStop stop, Set<String> topics, NavigableSet<String> unfinished) {}
@@ -118,21 +121,30 @@ final class StopCommands {
             List<String> topics =
                     stop.admit(statuses).stream().map(LocalTopic::name).toList();
             if (stop.drains() && (!topics.isEmpty() || request.hasPatterns())) {
-                new DrainRun(
-                                mirror,
-                                source,
-                                leaders,
-                                discovery,
-                                syncs,
-                                switchovers,
-                                stop,
-                                statuses,
-                                result -> countLosses(stop, () -> onDrained(stop, result)))
-                        .start();
+                DrainRun drain = new DrainRun(
+                        mirror,
+                        source,
+                        leaders,
+                        discovery,
+                        syncs,
+                        switchovers,
+                        stop,
+                        statuses,
+                        result -> countLosses(stop, () -> onDrained(stop, result)));
+                drains.keySet().removeIf(Operation::hasEnded);
+                drains.put(stop.operation(), drain);
+                drain.start();
             } else {
                 record(stop, topics);
             }
         });
+    }
+
+    /** Returns the topics of the drains that had any of these. */
+    Set<String> cancelDrains(Set<String> topics) {
+        Set<String> cancelled = new TreeSet<>();
+        drains.values().forEach(drain -> cancelled.addAll(drain.cancel(topics)));
+        return cancelled;
     }
 
     private void countLosses(PendingStop stop, Runnable then) {
@@ -143,6 +155,7 @@ final class StopCommands {
     }
 
     private void onDrained(PendingStop stop, DrainRun.Result result) {
+        drains.remove(stop.operation());
         long seconds = stop.request().timeoutMs() / 1000;
         result.refused()
                 .forEach((topic, reason) ->

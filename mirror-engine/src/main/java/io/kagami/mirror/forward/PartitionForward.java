@@ -168,6 +168,10 @@ final class PartitionForward {
         return copy != null;
     }
 
+    long highWatermark() {
+        return mirror.local().position(id).map(Position::highWatermark).orElse(0L);
+    }
+
     void onSending(PendingWrite write) {
         sent++;
         if (write.isIdempotent()) {
@@ -226,7 +230,7 @@ final class PartitionForward {
         // In this order, the high watermark cannot include the control records of a stop.
         Optional<Position> log = mirror.local().position(id);
         if (hasEnded()) {
-            failReturning(Long.MAX_VALUE, "the partition's leader or state has changed");
+            failReturning(write -> true, "the partition's leader or state has changed");
         } else if (log.isPresent()) {
             while (!returning.isEmpty()
                     && returning.peek().lastOffset() < log.get().highWatermark()) {
@@ -240,8 +244,8 @@ final class PartitionForward {
         }
     }
 
-    private void failReturning(long dueMs, String reason) {
-        Predicate<Appended> due = each -> each.write().deadlineMs() <= dueMs;
+    private void failReturning(Predicate<PendingWrite> which, String reason) {
+        Predicate<Appended> due = each -> which.test(each.write());
         List<Appended> failed = returning.stream().filter(due).toList();
         returning.removeIf(due);
         failed.forEach(each -> each.write().queue().fail(each.write(), ClientWrite.UNKNOWN_OUTCOME, reason));
@@ -251,7 +255,13 @@ final class PartitionForward {
     boolean advance() {
         if (!returning.isEmpty()) {
             acknowledge();
-            failReturning(context.nowMs(), "the mirror has not copied it back in time");
+            // The retry of a write without a producer id repeats its records, so it waits for the mirror as long as it
+            // can.
+            boolean failing = route() == Route.FAIL;
+            long nowMs = context.nowMs();
+            failReturning(
+                    write -> nowMs >= write.deadlineMs() || (failing && write.isIdempotent()),
+                    "the mirror has not copied it back in time");
         }
         boolean crowded = queues.size() > IDLE_QUEUES_MAX;
         queues.values().removeIf(queue -> !queue.isBusy() && (crowded || queue.isUnused()));
@@ -290,7 +300,7 @@ final class PartitionForward {
     }
 
     void close() {
-        failReturning(Long.MAX_VALUE, ForwardLeader.CLOSED);
+        failReturning(write -> true, ForwardLeader.CLOSED);
         queues.values().forEach(queue -> queue.refuseWaiting(ForwardLeader.CLOSED));
     }
 }

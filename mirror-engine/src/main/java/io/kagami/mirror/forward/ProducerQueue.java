@@ -36,6 +36,9 @@ final class ProducerQueue {
     /** Where it waits for a connection, or null. */
     private SourceWriter offeredTo;
 
+    /** The high watermark when the last write was sent. */
+    private long committedBefore;
+
     private long sentAtMs;
     private long usedAtMs;
 
@@ -112,6 +115,7 @@ final class ProducerQueue {
             return null;
         }
         connection = on;
+        committedBefore = partition.highWatermark();
         sentAtMs = context.nowMs();
         partition.onSending(waiting.peek());
         return waiting.remove();
@@ -120,7 +124,11 @@ final class ProducerQueue {
     void onResponse(PendingWrite write, PartitionProduceResponse response) {
         connection = null;
         Errors error = Errors.forCode(response.errorCode());
-        if (error == Errors.NONE) {
+        if (error == Errors.NONE && response.baseOffset() < committedBefore) {
+            // The retry finds a duplicate in this cluster's log. Otherwise the source was truncated, and the offset has
+            // another record here.
+            onUnknownOutcome(write, "the source has returned an offset that was mirrored before");
+        } else if (error == Errors.NONE) {
             disputedAtMs = null;
             partition.onAppended(write, response);
         } else if (WriteAccess.isDenial(error)) {

@@ -155,7 +155,7 @@ final class SourceWriter {
         connections.computeIfPresent(connection, (open, requests) -> requests - 1);
         writes.forEach((at, write) -> {
             PartitionProduceResponse result = results.get(at);
-            if (result == null || closed || (result.errorCode() == 0 && result.baseOffset() < 0)) {
+            if (result == null || closed) {
                 write.queue().onUnknownOutcome(write, "the source has not responded");
             } else {
                 write.queue().onResponse(write, result);
