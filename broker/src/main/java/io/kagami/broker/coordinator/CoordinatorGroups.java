@@ -4,6 +4,7 @@ import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.OffsetMoves;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;
@@ -101,6 +102,22 @@ public final class CoordinatorGroups {
             }
         }
         return new Standings(groups);
+    }
+
+    public CompletionStage<Map<String, Arrival>> arrivals(int shardId, String mirror) {
+        return on(shardId, host -> host.read(Arrivals.class, shard -> new Arrivals(shard.arrivals(mirror))))
+                .thenApply(Arrivals::groups);
+    }
+
+    private record Arrivals(Map<String, Arrival> groups) {}
+
+    public CompletionStage<Void> admit(int shardId, String mirror, String group, boolean admitted) {
+        return on(
+                        shardId,
+                        host -> host.change(
+                                Errors.class,
+                                (shard, token, now) -> shard.onAdmission(token, mirror, group, admitted, now)))
+                .thenApply(done -> null);
     }
 
     public CompletionStage<Void> flush(int shardId) {

@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.ConsumerLimits;
+import io.kagami.broker.core.group.ForwardedTopics;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.Partitions;
@@ -26,6 +27,7 @@ public final class GroupCoordinator implements AutoCloseable {
     private final ShardedTopic<ShardHost> shards;
     private final CoordinatorMemory memory;
     private volatile OffsetRetention retention;
+    private volatile ForwardedTopics forwarded;
 
     private GroupCoordinator(
             Cluster cluster,
@@ -41,13 +43,23 @@ public final class GroupCoordinator implements AutoCloseable {
                 : OffsetRetention.NO_DELAY;
         this.retention = (group, name, partition) -> startMs;
         this.memory = memory;
+        this.forwarded = ForwardedTopics.of(cluster.image());
         this.shards = new ShardedTopic<>(
                 cluster,
                 partitions,
                 OffsetsTopic.NAME,
                 topic.asMade(),
                 (partition, tenure) -> new ShardHost(
-                        partition, tenure, memory, limits, consumerLimits, cluster, partitions, clocks, timers));
+                        partition,
+                        tenure,
+                        memory,
+                        limits,
+                        consumerLimits,
+                        () -> forwarded,
+                        cluster,
+                        partitions,
+                        clocks,
+                        timers));
     }
 
     /**
@@ -85,7 +97,11 @@ public final class GroupCoordinator implements AutoCloseable {
     }
 
     private void onImage(ClusterImage before, ClusterImage after) {
+        if (ForwardedTopics.mayDiffer(before, after)) {
+            forwarded = ForwardedTopics.of(after);
+        }
         if (before.topics() != after.topics()
+                || before.mirrors() != after.mirrors()
                 || before.groupConfigs() != after.groupConfigs()
                 || before.security().acls() != after.security().acls()
                 || before.brokerConfigs() != after.brokerConfigs()) {

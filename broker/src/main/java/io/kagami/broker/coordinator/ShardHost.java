@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.RetiredTopic;
 import io.kagami.broker.core.group.ConsumerLimits;
+import io.kagami.broker.core.group.ForwardedTopics;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.broker.core.group.GroupRecords;
@@ -48,6 +49,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
 
     private final GroupLimits limits;
     private final Supplier<ConsumerLimits> consumerLimits;
+    private final Supplier<ForwardedTopics> forwarded;
     private final Cluster cluster;
     private final Partitions partitions;
     /** Deleted topics whose offsets must go before anything else is decided: one that gets the name later must not meet them. */
@@ -65,6 +67,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
             CoordinatorMemory memory,
             GroupLimits limits,
             Supplier<ConsumerLimits> consumerLimits,
+            Supplier<ForwardedTopics> forwarded,
             Cluster cluster,
             Partitions partitions,
             Clocks clocks,
@@ -72,6 +75,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
         super(partition, tenure, memory, clocks, timers);
         this.limits = limits;
         this.consumerLimits = consumerLimits;
+        this.forwarded = forwarded;
         this.cluster = cluster;
         this.partitions = partitions;
     }
@@ -138,6 +142,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
 
     @Override
     void loaded(ShardLoad from) {
+        shard().onForwarding(forwarded.get());
         LOG.atLevel(from.records() == 0 ? Level.DEBUG : Level.INFO)
                 .addKeyValue("partition", name())
                 .addKeyValue("groups", shard().groupIds().size())
@@ -163,6 +168,11 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
                 shard().onImage(cluster.image());
                 shard().onLimits(consumerLimits.get());
             }
+            super.later(() -> {
+                if (free()) {
+                    shard().onForwarding(forwarded.get());
+                }
+            });
         });
     }
 

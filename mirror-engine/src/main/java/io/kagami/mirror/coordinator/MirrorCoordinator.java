@@ -34,7 +34,6 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -75,12 +74,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.receipts = new Receipts(mirror, source, leaders, syncs, this::onReceipt);
         this.drainWatch = new DrainWatch(mirror, source, receipts);
         this.forwards = new ForwardCommand(mirror, term, source, leaders);
-        this.switchovers = new Switchovers(
-                mirror,
-                term,
-                source,
-                leaders,
-                new ForwardReports(leaders, topics -> CompletableFuture.completedFuture(Map.of())));
+        this.switchovers =
+                new Switchovers(mirror, term, source, leaders, new ForwardReports(leaders, syncs::groupsOnSource));
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts, switchovers);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
@@ -101,6 +96,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     public void onMetadata() {
         pushes.onMetadata();
+        syncs.onMetadata();
         switchovers.onMetadata();
     }
 

@@ -45,4 +45,12 @@ public enum GroupDifference {
         }
         return destination > last.sourceOffset() ? AHEAD : null;
     }
+
+    /** As {@link #of}, for a forwarded topic, on which groups are meant to make progress on the destination. */
+    public static GroupDifference ofForwarded(SyncedOffset last, long destination, boolean subscribed) {
+        GroupDifference difference = of(last, destination, false);
+        return difference == AHEAD || difference == DESTINATION_ONLY || (subscribed && difference != CLAMPED)
+                ? null
+                : difference;
+    }
 }

@@ -54,6 +54,16 @@ public final class GroupRules {
     }
 
     /**
+     * As {@link #judge}, for a topic that has been forwarded. The source's offset then also advances because the destination's earlier offsets are written back, so
+     * only a decrease rewinds a group, and none is saved up for a group that is consuming.
+     */
+    public static Verdict judgeForwarded(
+            long source, SyncedOffset last, long destination, boolean subscribed, Log log) {
+        boolean reset = last != null && !subscribed && (last.state() == State.PENDING || source < last.sourceOffset());
+        return judge(source, reset ? last : null, destination, subscribed, log);
+    }
+
+    /**
      * The offset with which a synced group leaves the mirror: within the log, and as close to the source's as the records allow that arrived
      * since it was clamped.
      *

@@ -15,7 +15,7 @@ public interface LocalGroups {
     record Committed(long offset, int leaderEpoch, String metadata) {}
 
     /**
-     * @param subscribed the requested topics that a live member subscribes to
+     * @param subscribed the requested topics that a live member subscribes to; none while the group waits for its admission
      * @param offsets what is committed for the requested partitions
      */
     record Standing(Set<String> subscribed, Map<At, Committed> offsets) {
@@ -67,4 +67,18 @@ public interface LocalGroups {
 
     /** Committed offsets of all groups for one partition. */
     CompletionStage<Map<String, Committed>> committed(String topic, int partition);
+
+    /**
+     * A synced group whose members subscribe to a forwarded topic.
+     *
+     * @param idle whether no member has partitions
+     * @param topics all that its members subscribe to
+     */
+    record Arrival(boolean admitted, boolean idle, Set<String> topics) {}
+
+    /** Omits the groups whose coordinator does not respond in time. */
+    CompletionStage<Map<String, Arrival>> arrivals(String mirror);
+
+    /** Lets the group's members have partitions, or revokes them. It does nothing unless the group is one of the {@link #arrivals}. */
+    CompletionStage<Void> admit(String mirror, String group, boolean admitted);
 }

@@ -130,6 +130,16 @@ public final class SourceGroups {
     }
 
     public void read() {
+        Runnable rest = query.stable() ? () -> readListed(this::readMissing) : this::readMissing;
+        connectAll(() -> readListed(rest));
+    }
+
+    /** Reads only the known groups. */
+    public void readKnown() {
+        connectAll(this::readMissing);
+    }
+
+    private void connectAll(Runnable then) {
         expected.addAll(query.known());
         List<Node> nodes = query.selected().isEmpty()
                 ? List.of()
@@ -139,8 +149,7 @@ public final class SourceGroups {
         if (nodes.isEmpty() && !query.selected().isEmpty()) {
             problem("no source broker is known yet");
         }
-        Runnable rest = query.stable() ? () -> readListed(this::readMissing) : this::readMissing;
-        Windows.run(nodes, REQUESTS_IN_FLIGHT, this::connect, () -> readListed(rest));
+        Windows.run(nodes, REQUESTS_IN_FLIGHT, this::connect, then);
     }
 
     private void problem(String text) {

@@ -81,6 +81,10 @@ public final class GroupComparison {
     void compare(Collection<LocalTopic> topics, Consumer<List<Row>> done) {
         Map<String, Uuid> ids = new HashMap<>();
         topics.forEach(topic -> ids.put(topic.name(), topic.topicId()));
+        Set<String> forwarded = topics.stream()
+                .filter(topic -> topic.forwarding().isOn())
+                .map(LocalTopic::name)
+                .collect(Collectors.toSet());
         Consumer<Throwable> failed = failure -> {
             ids.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
             done.accept(List.of());
@@ -90,7 +94,9 @@ public final class GroupComparison {
                         standings,
                         groups -> attempt(() -> needingLogs(ids, groups), failed)
                                 .ifPresent(names -> leaders.statuses(names, statuses -> attempt(
-                                                () -> remember(ids, rows(ids, groups, statuses.byPartition())), failed)
+                                                () -> remember(
+                                                        ids, rows(ids, groups, statuses.byPartition(), forwarded)),
+                                                failed)
                                         .ifPresent(done))),
                         failed));
     }
@@ -128,7 +134,11 @@ public final class GroupComparison {
         return rows;
     }
 
-    private List<Row> rows(Map<String, Uuid> ids, Map<String, Standing> groups, Map<At, PartitionStatus> statuses) {
+    private List<Row> rows(
+            Map<String, Uuid> ids,
+            Map<String, Standing> groups,
+            Map<At, PartitionStatus> statuses,
+            Set<String> forwarded) {
         Map<String, Set<At>> partitions = new HashMap<>();
         groups.forEach((group, standing) ->
                 partitions.put(group, new HashSet<>(standing.offsets().keySet())));
@@ -154,6 +164,9 @@ public final class GroupComparison {
                         && last.sourceOffset()
                                 < starts.get(at.topic()).leftOut(at.partition()).endOffset()) {
                     difference = GroupDifference.LEFT_OUT;
+                } else if (forwarded.contains(at.topic())) {
+                    difference = GroupDifference.ofForwarded(
+                            last, offset, standing.subscribed().contains(at.topic()));
                 }
                 boolean named = difference != null && selected;
                 if (offset >= 0 || named) {

@@ -12,6 +12,7 @@ import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.core.SyncedOffset.State;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -29,8 +30,10 @@ import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -59,7 +62,16 @@ final class GroupSync {
     /** Whether the last round that covered a topic did so without an error. */
     private final Map<String, Boolean> succeeded = new HashMap<>();
 
+    /** The running round, then those that wait. A round with older offsets of the source would take them for a reset. */
+    private final Deque<Runnable> rounds = new ArrayDeque<>();
+
     private GroupProblems lastProblems = new GroupProblems();
+
+    /** The result of a round for some groups. */
+    interface Obstacles {
+        /** Why the group would not continue on these topics exactly where it has stopped on the source. */
+        Optional<String> of(String group, Set<String> subscribed);
+    }
 
     /** One offset that was read from the source. */
     private record Item(SyncedOffsets.Key key, At at, There source) {}
@@ -86,7 +98,36 @@ final class GroupSync {
 
     /** @param stable whether a pending transactional commit is a problem, as it is for a drain */
     void round(boolean stable, Done done) {
-        leaders.statuses(mirror.topicNames(), statuses -> new Round(done).start(statuses, stable));
+        enqueue(
+                null,
+                stable,
+                round -> round.report(outcome -> {
+                    next();
+                    done.with(outcome);
+                }));
+    }
+
+    /** Syncs these groups. It does not count as a sync of any topic. */
+    void only(Set<String> groups, boolean stable, Consumer<Obstacles> done) {
+        enqueue(groups, stable, round -> {
+            next();
+            done.accept(round::obstacle);
+        });
+    }
+
+    private void enqueue(Set<String> only, boolean stable, Consumer<Round> ended) {
+        rounds.add(() ->
+                leaders.statuses(mirror.topicNames(), statuses -> new Round(only, ended).start(statuses, stable)));
+        if (rounds.size() == 1) {
+            rounds.element().run();
+        }
+    }
+
+    private void next() {
+        rounds.remove();
+        if (!rounds.isEmpty()) {
+            mirror.executor().post(rounds.element());
+        }
     }
 
     /** What the last round could not do for these topics. */
@@ -115,13 +156,24 @@ final class GroupSync {
         return notes;
     }
 
+    private boolean isForwarded(String topic) {
+        return mirror.cluster().topic(topic).filter(LocalTopic::isForwarded).isPresent();
+    }
+
     void forget(String topic) {
         succeeded.remove(topic);
         syncedAtMs.remove(topic);
     }
 
     private final class Round implements SourceGroups.Reader {
-        private final Done done;
+        /** Null for all selected groups. */
+        private final Set<String> only;
+
+        private final Consumer<Round> ended;
+        /** For each group of {@link #only} that was read, the partitions for which the destination lacks the source's offset. */
+        private final Map<String, Set<At>> inexact = new HashMap<>();
+
+        private final Set<At> notMirrored = new HashSet<>();
         private final long startedAtMs = mirror.executor().elapsedMs();
         private final TopicSelector selected = mirror.config().syncs().groups();
         private final Set<At> mirrored = new HashSet<>();
@@ -141,9 +193,11 @@ final class GroupSync {
         private long longCharacters;
         private int groupCount;
         private int offsetCount;
+        private boolean complete;
 
-        Round(Done done) {
-            this.done = done;
+        Round(Set<String> only, Consumer<Round> ended) {
+            this.only = only;
+            this.ended = ended;
         }
 
         void start(StatusSnapshot statuses, boolean stable) {
@@ -162,9 +216,7 @@ final class GroupSync {
             }
             synced.retain(all);
             if (mirrored.isEmpty()) {
-                lastProblems = problems;
-                source.faults().deniedGroups(Set.of());
-                done.with(Outcome.of(null, List.of()));
+                ended.accept(this);
                 return;
             }
             topics.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
@@ -175,6 +227,16 @@ final class GroupSync {
                 }
             }));
             all.forEach(id -> synced.forEach(id, (key, last) -> count(key.group())));
+            if (only != null) {
+                Set<String> admitted = only.stream().filter(this::admits).collect(Collectors.toSet());
+                new SourceGroups(
+                                source,
+                                mirror.executor(),
+                                new SourceGroups.Query(selected, admitted, List.of(), mirrored, stable),
+                                this)
+                        .readKnown();
+                return;
+            }
             known.keySet().removeIf(group -> !selected.matches(group));
             List<String> literal = mirror.config().filters().getOrDefault(MirrorKey.GROUPS_INCLUDE, List.of()).stream()
                     .filter(entry -> TopicSelector.plainName(entry)
@@ -211,6 +273,7 @@ final class GroupSync {
         }
 
         private void notMirroring(At at) {
+            notMirrored.add(at);
             problems.postponed(at.topic(), "partition " + at.partition() + " was not mirroring");
         }
 
@@ -265,6 +328,10 @@ final class GroupSync {
             List<Item> items = new ArrayList<>();
             Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
             groups.forEach((group, offsets) -> {
+                if (only != null) {
+                    inexact.put(group, new HashSet<>(offsets.committed().keySet()));
+                    inexact.get(group).addAll(offsets.errors().keySet());
+                }
                 offsets.errors().forEach((at, error) -> onError(group, at, error));
                 offsets.committed().forEach((at, value) -> items.add(new Item(key(group, at), at, value)));
                 for (At at : known.getOrDefault(group, List.of())) {
@@ -303,6 +370,7 @@ final class GroupSync {
                     && new SyncedOffset(offset, State.SYNCED).equals(synced.get(item.key()))
                     && !mirror.isRestoring(item.at().topic());
             if (unchanged) {
+                exact(item);
                 synced.confirm(item.key(), requestedAtMs);
             }
             return unchanged;
@@ -333,7 +401,7 @@ final class GroupSync {
                                 mirror.groups().standing(group, partitions),
                                 standing -> {
                                     standings.put(group, standing);
-                                    if (!standing.subscribed().isEmpty()) {
+                                    if (!standing.subscribed().stream().allMatch(GroupSync.this::isForwarded)) {
                                         skipped.add(group);
                                     }
                                     next.run();
@@ -369,6 +437,18 @@ final class GroupSync {
 
         private Verdict judge(Item item, Map<String, Standing> standings, Position log) {
             Standing standing = standings.get(item.key().group());
+            // Written-back offsets stay on the source after forwarding is turned off.
+            if (mirror.cluster()
+                    .topic(item.at().topic())
+                    .filter(topic -> topic.forwarding().namespace() >= 0 && !topic.isRestoring())
+                    .isPresent()) {
+                return GroupRules.judgeForwarded(
+                        item.source().offset(),
+                        synced.get(item.key()),
+                        standing.offset(item.at()),
+                        standing.subscribed().contains(item.at().topic()),
+                        FencedOffset.range(log));
+            }
             return GroupRules.judge(
                     item.source().offset(),
                     // A restore applies the source's offset as if it had just changed.
@@ -398,6 +478,9 @@ final class GroupSync {
                 Verdict verdict = judge(item, standings, log);
                 Runnable settled = () -> {
                     toStore.put(item.key(), verdict.after());
+                    if (verdict.offset() >= item.source().offset()) {
+                        exact(item);
+                    }
                     if (verdict.offset()
                             == FencedOffset.range(log).clamp(item.source().offset())) {
                         synced.confirm(item.key(), requestedAtMs);
@@ -464,11 +547,47 @@ final class GroupSync {
 
         @Override
         public void onEnd(Map<String, SourceGroups.Unsupported> listed, boolean complete) {
+            this.complete = complete;
+            if (only != null) {
+                ended.accept(this);
+                return;
+            }
             unsupported.onListed(listed, complete);
-            unsupported.store(topics.values().iterator().next(), this::notStored, () -> finish(complete));
+            unsupported.store(topics.values().iterator().next(), this::notStored, () -> ended.accept(this));
         }
 
-        private void finish(boolean complete) {
+        private void exact(Item item) {
+            if (only != null) {
+                inexact.get(item.key().group()).remove(item.at());
+            }
+        }
+
+        /** An admission covers all forwarded topics, because members with other subscriptions may follow. */
+        private Optional<String> obstacle(String group, Set<String> subscribed) {
+            Optional<String> stalled = notMirrored.stream()
+                    .filter(at -> subscribed.contains(at.topic()) && isForwarded(at.topic()))
+                    .findFirst()
+                    .map(at -> at.topic() + "-" + at.partition() + " is not mirroring");
+            if (!inexact.containsKey(group)) {
+                return stalled.or(
+                        () -> Optional.of("its offsets were not read: " + String.join("; ", problems.of(subscribed))));
+            }
+            return stalled.or(() -> inexact.get(group).stream()
+                    .filter(at -> subscribed.contains(at.topic()) || isForwarded(at.topic()))
+                    .findFirst()
+                    .map(at -> problems.of(List.of(at.topic())).stream()
+                            .findFirst()
+                            .orElse("its offset for " + at.topic() + "-" + at.partition()
+                                    + " is beyond the mirrored records")));
+        }
+
+        private void report(Done done) {
+            if (mirrored.isEmpty()) {
+                lastProblems = problems;
+                source.faults().deniedGroups(Set.of());
+                done.with(Outcome.of(null, List.of()));
+                return;
+            }
             if (!complete) {
                 source.faults().deniedGroups().stream()
                         .filter(selected::matches)

@@ -37,6 +37,7 @@ public final class Syncs {
     private final GroupComparison comparison;
     private final ReceiptOffsets receiptOffsets;
     private final OffsetClamp clamp;
+    private final GroupMoves moves;
     private final GroupsOnSource onSource;
     private final SyncTimer groups;
     private final SyncTimer configs;
@@ -57,6 +58,7 @@ public final class Syncs {
         this.comparison = new GroupComparison(mirror, leaders, synced);
         this.receiptOffsets = new ReceiptOffsets(comparison::compare, mirror.executor()::post);
         this.onSource = new GroupsOnSource(mirror, source, synced);
+        this.moves = new GroupMoves(mirror, source, groupSync);
         this.clamp = new OffsetClamp(mirror, leaders, synced);
         this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
         this.failoverChanges = new FailoverChanges(mirror, leaders, synced, configSync, groupSync, groups);
@@ -166,6 +168,10 @@ public final class Syncs {
         acls.timer().begin();
     }
 
+    public void onMetadata() {
+        moves.onMetadata();
+    }
+
     /** A partition began to mirror: its offsets need not wait for the next interval. */
     public void mirroring() {
         groups.soon();
@@ -265,11 +271,12 @@ public final class Syncs {
             differences.addAll(comparison.differences(topics, row -> row.difference() != GroupDifference.CLAMPED));
             differences.addAll(groupSync.unsynced());
         }
-        return groups.report(new SyncNotes(groups.last().notes(), differences, List.of()));
+        return groups.report(new SyncNotes(groups.last().notes(), differences, moves.warnings()));
     }
 
     public void close() {
         groups.close();
+        moves.close();
         configSync.coordinate(false);
         acls.close();
     }

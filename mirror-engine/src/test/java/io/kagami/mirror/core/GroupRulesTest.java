@@ -10,6 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -141,5 +142,22 @@ class GroupRulesTest {
             assertThat(here > verdict.offset()).isEqualTo(verdict.back());
             assertThat(!verdict.back() || (seen >= 0 && source != seen)).isTrue();
         }
+    }
+
+    @Test
+    void onAForwardedTopicOnlyADecreaseOnTheSourceRewinds() {
+        GroupRules.Log log = new GroupRules.Log(0, 200, 0);
+        SyncedOffset last = new SyncedOffset(100, SyncedOffset.State.SYNCED);
+        assertThat(GroupRules.judgeForwarded(140, last, 150, false, log).offset())
+                .isEqualTo(150);
+        assertThat(GroupRules.judgeForwarded(160, last, 150, false, log).offset())
+                .isEqualTo(160);
+        assertThat(GroupRules.judgeForwarded(20, last, 150, false, log).offset())
+                .isEqualTo(20);
+        SyncedOffset whileConsuming =
+                GroupRules.judgeForwarded(20, last, 150, true, log).after();
+        assertThat(GroupRules.judgeForwarded(20, whileConsuming, 150, false, log)
+                        .offset())
+                .isEqualTo(150);
     }
 }

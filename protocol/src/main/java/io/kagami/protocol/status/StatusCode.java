@@ -485,6 +485,9 @@ public enum StatusCode {
             "{records} of {total} recent records were written to the source directly, by {producers}",
             Remedy.MOVE_APPLICATIONS),
     TRANSACTIONAL_WRITERS("transactions are written to the source by {producers}", Remedy.MOVE_AT_DRAIN),
+    GROUPS_WAITING("the members of these groups wait for partitions: {groups}"),
+    OFFSETS_NOT_WRITTEN_BACK(
+            "the offsets of these moved groups are not committed on the source, so moving back would repeat records: {groups}"),
     GROUPS_ON_SOURCE("these groups have members on the source: {groups}", Remedy.MOVE_APPLICATIONS),
     SOURCE_GROUPS_UNKNOWN("the groups with members on the source are not known: {reason}");
 

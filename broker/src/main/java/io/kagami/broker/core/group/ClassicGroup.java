@@ -15,6 +15,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Errors;
@@ -24,7 +25,7 @@ import org.apache.kafka.common.protocol.Errors;
  * holds (offsets; generation, protocol, leader, members with assignments of the last completed rebalance), written only by
  * {@link #adopt} and the shard's replay; and what lives in memory alone (who has joined, who waits), lost with the process as in Kafka.
  */
-final class ClassicGroup {
+final class ClassicGroup implements Subscribers {
     static final String CONSUMER_TYPE = "consumer";
 
     private final String groupId;
@@ -54,12 +55,15 @@ final class ClassicGroup {
     int initialRemainingMs;
     /** A member that becomes one when the record about to be appended is replayed; null otherwise. */
     Member incoming;
+    /** The members of the last generation got blank assignments instead of the leader's. */
+    boolean withheld;
 
     ClassicGroup(String groupId) {
         this.groupId = groupId;
     }
 
-    String groupId() {
+    @Override
+    public String groupId() {
         return groupId;
     }
 
@@ -350,6 +354,7 @@ final class ClassicGroup {
             gone.addAll(pendingIds);
             pendingIds.clear();
             pendingBytes = 0;
+            withheld = false;
             protocolType = "";
             protocol = null;
             leader = null;
@@ -415,5 +420,26 @@ final class ClassicGroup {
             }
         }
         return topics;
+    }
+
+    /** Unlike {@link #subscribedTopics}, this is known before the first generation. */
+    @Override
+    public Set<String> topics() {
+        return !CONSUMER_TYPE.equals(protocolType)
+                ? Set.of()
+                : members.values().stream()
+                        .flatMap(member -> EmbeddedProtocol.topics(member.protocols).stream())
+                        .collect(Collectors.toSet());
+    }
+
+    @Override
+    public boolean isRunning() {
+        return members.values().stream()
+                .anyMatch(member -> member.assignment.length > 0 && !EmbeddedProtocol.isBlank(member.assignment));
+    }
+
+    @Override
+    public boolean isIdle() {
+        return !isRunning();
     }
 }

@@ -213,6 +213,9 @@ final class ClassicMembers {
         Seat seat = seat(group, request.memberId(), request.groupInstanceId(), request.generationId());
         groups.heard(group, seat, out.nowMs);
         GroupDraft draft = new GroupDraft(group);
+        if (rules.admissionChanged(group)) {
+            draft.raise(rules.hash(group));
+        }
         rules.assign(draft, out.nowMs); // maybe nobody else is left who would cause it
         if (!groups.hasRoom(draft, true)) {
             draft = new GroupDraft(group);

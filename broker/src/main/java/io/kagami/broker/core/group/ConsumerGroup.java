@@ -26,7 +26,10 @@ import org.apache.kafka.common.Uuid;
  * A group of the consumer protocol (KIP-848): exactly what its records say. {@link #replay} alone changes it; the values in it are never
  * changed, so {@link #copy} is cheap.
  */
-final class ConsumerGroup {
+final class ConsumerGroup implements Subscribers {
+    /** Replaces the hash of the topics while the group waits for its admission, so that both ends of the wait raise the epoch. */
+    static final long WITHHELD = 1;
+
     /** Kafka's first epoch of a group; the first member with a subscription raises it. */
     private static final GroupEpoch FIRST = new GroupEpoch(1, 0);
 
@@ -143,7 +146,8 @@ final class ConsumerGroup {
         }
     }
 
-    String groupId() {
+    @Override
+    public String groupId() {
         return groupId;
     }
 
@@ -239,7 +243,8 @@ final class ConsumerGroup {
     }
 
     /** Names of all topics that any member reads. */
-    NavigableSet<String> topics() {
+    @Override
+    public NavigableSet<String> topics() {
         NavigableSet<String> all = new TreeSet<>();
         members.values().forEach(seat -> all.addAll(topicsOf(seat.profile())));
         return all;
@@ -295,5 +300,17 @@ final class ConsumerGroup {
     boolean isSettled() {
         return isAssigned()
                 && members.values().stream().allMatch(seat -> seat.holding().reconciledTo(targetEpoch()));
+    }
+
+    @Override
+    public boolean isRunning() {
+        return topicsHash() != WITHHELD;
+    }
+
+    @Override
+    public boolean isIdle() {
+        return members.values().stream()
+                .allMatch(seat -> seat.holding().assigned().isEmpty()
+                        && seat.holding().revoking().isEmpty());
     }
 }

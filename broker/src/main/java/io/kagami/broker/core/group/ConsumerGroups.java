@@ -159,7 +159,7 @@ final class ConsumerGroups {
         ConsumerGroupHeartbeatResponseData reply = new ConsumerGroupHeartbeatResponseData()
                 .setMemberId(memberId)
                 .setMemberEpoch(after.holding().epoch())
-                .setHeartbeatIntervalMs(rules.limits().heartbeatMs(rules.ownSettings(request.groupId())));
+                .setHeartbeatIntervalMs(rules.heartbeatMs(draft.group()));
         boolean full = request.rebalanceTimeoutMs() != -1
                 && (request.subscribedTopicNames() != null || request.subscribedTopicRegex() != null)
                 && owned != null;
@@ -472,7 +472,7 @@ final class ConsumerGroups {
                     key(group, Kind.SESSION, seat),
                     nowMs + seat.profile().classic().sessionTimeoutMs());
         }
-        if (!group.isSettled()) {
+        if (!group.isSettled() || !group.isRunning() || rules.admissionChanged(group)) {
             deadlines.set(new Deadlines.Key(group.groupId(), Kind.REBALANCE, ""), nowMs);
         }
         migration.toClassic(draft, nowMs);

@@ -43,6 +43,9 @@ final class ConsumerRules {
     /** Between two looks through all topics for the regular expressions of one group. */
     private static final long REGEX_INTERVAL_MS = 2_000;
 
+    /** A member learns of a change of its admission only through a heartbeat. */
+    private static final int FORWARDED_HEARTBEAT_MS = 1_000;
+
     private static final long HASH_START = 0xcbf29ce484222325L;
     private static final long HASH_PRIME = 0x100000001b3L;
 
@@ -50,10 +53,12 @@ final class ConsumerRules {
     private record Look(Map<String, TopicImage> topics, AclTable acls, long atMs) {}
 
     private final Map<String, Look> looks = new HashMap<>();
+    private final Admissions admissions;
     private ConsumerLimits limits;
     private ClusterImage image;
 
-    ConsumerRules(ConsumerLimits limits, ClusterImage image) {
+    ConsumerRules(ConsumerLimits limits, ClusterImage image, Admissions admissions) {
+        this.admissions = admissions;
         this.limits = limits;
         this.image = image;
     }
@@ -122,7 +127,7 @@ final class ConsumerRules {
                 || !readBefore.equals(draft.group().topicsOf(next))
                 || !assignorBefore.equals(draft.group().assignor(defaultAssignor()));
         if (due || compare) {
-            long hash = hash(draft.group().topics());
+            long hash = hash(draft.group());
             if (due || hash != draft.group().topicsHash()) {
                 draft.raise(hash);
             }
@@ -194,6 +199,22 @@ final class ConsumerRules {
         }
     }
 
+    int heartbeatMs(ConsumerGroup group) {
+        int configured = limits.heartbeatMs(ownSettings(group.groupId()));
+        return group.isRunning() && admissions.admittedBy(group.groupId()).isEmpty()
+                ? configured
+                : Math.min(configured, FORWARDED_HEARTBEAT_MS);
+    }
+
+    /** Whether the group has not yet followed a change of its admission. */
+    boolean admissionChanged(ConsumerGroup group) {
+        return group.isRunning() == admissions.mustWait(group);
+    }
+
+    long hash(ConsumerGroup group) {
+        return admissions.mustWait(group) ? ConsumerGroup.WITHHELD : hash(group.topics());
+    }
+
     /** FNV-1a over names, ids and partition counts; 0 when none of the topics exists. */
     long hash(NavigableSet<String> topics) {
         long hash = 0;
@@ -216,7 +237,8 @@ final class ConsumerRules {
     void assign(GroupDraft draft, long nowMs) {
         ConsumerGroup group = draft.group();
         int interval = limits.assignmentIntervalMs(ownSettings(group.groupId()));
-        boolean tooSoon = group.targetAtMs() != 0
+        boolean tooSoon = group.isRunning()
+                && group.targetAtMs() != 0
                 && !Pause.of(group.targetAtMs(), interval).isOver(nowMs);
         if (group.targetEpoch() >= group.epoch() || tooSoon) {
             return;
@@ -227,7 +249,7 @@ final class ConsumerRules {
             Set<Uuid> topics = new HashSet<>();
             for (String name : group.topicsOf(seat.profile())) {
                 TopicImage topic = image.topics().get(name);
-                if (topic != null) {
+                if (topic != null && group.isRunning()) {
                     topics.add(topic.id());
                     partitions.put(topic.id(), topic.partitions());
                 }
@@ -279,7 +301,7 @@ final class ConsumerRules {
     void remove(GroupDraft draft, Set<String> memberIds) {
         memberIds.forEach(draft::remove);
         dropRegexes(draft, draft.group().wantedRegexes());
-        draft.raise(hash(draft.group().topics()));
+        draft.raise(hash(draft.group()));
         if (draft.group().members().isEmpty()) {
             // nobody waits for a target
             draft.write(new TargetEpoch(

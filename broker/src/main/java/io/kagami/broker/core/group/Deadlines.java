@@ -27,7 +27,9 @@ final class Deadlines {
         /** It has joined and does not ask for the assignment. */
         CLASSIC_SYNC,
         /** A consumer group has become a classic one, whose members must join. */
-        REBALANCE
+        REBALANCE,
+        /** The assignment of a classic group may no longer agree with its admission. */
+        ADMISSION
     }
 
     /** A timer's name; the member is empty for those of a group. */

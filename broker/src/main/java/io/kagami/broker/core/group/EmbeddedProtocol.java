@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.Member.Protocol;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -18,6 +19,9 @@ import org.apache.kafka.common.protocol.MessageUtil;
 
 /** What consumers of the classic protocol say to each other in the bytes of a group, which the coordinator must understand to stand in. */
 final class EmbeddedProtocol {
+    /** An assignment of version 0 with neither partitions nor user data. Java consumers fail on zero bytes. */
+    static final byte[] BLANK = {0, 0, 0, 0, 0, 0, -1, -1, -1, -1};
+
     private final ClusterImage image;
 
     EmbeddedProtocol(ClusterImage image) {
@@ -92,5 +96,20 @@ final class EmbeddedProtocol {
         byte[] array = new byte[bytes.remaining()];
         bytes.get(array);
         return array;
+    }
+
+    /** Whether it is {@link #BLANK} in any version. */
+    static boolean isBlank(byte[] assignment) {
+        return assignment.length == BLANK.length
+                && Arrays.equals(assignment, Short.BYTES, BLANK.length, BLANK, Short.BYTES, BLANK.length);
+    }
+
+    /** Empty if the bytes are not a consumer's subscription. */
+    static List<String> topics(List<Protocol> protocols) {
+        try {
+            return subscription(protocols).topics();
+        } catch (RuntimeException unreadable) {
+            return List.of();
+        }
     }
 }

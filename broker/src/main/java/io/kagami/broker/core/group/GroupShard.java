@@ -6,17 +6,20 @@ import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.Outcome.Reply;
 import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
+import io.kagami.mirror.ports.LocalGroups.Arrival;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -45,6 +48,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class GroupShard implements Shard<Outcome> {
     private final Map<String, ClassicGroup> groups = new HashMap<>();
     private final Deadlines deadlines = new Deadlines();
+    private final Admissions admissions = new Admissions();
     private final Rebalance rebalance;
     private final ClassicRules classic;
     private final ConsumerRules rules;
@@ -58,9 +62,9 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** @param image the topics as they are now; {@link #onImage} tells of changes */
     public GroupShard(GroupLimits limits, ConsumerLimits consumerLimits, ClusterImage image, Allowance allowance) {
-        this.rebalance = new Rebalance(limits, deadlines);
+        this.rebalance = new Rebalance(limits, deadlines, admissions);
         this.classic = new ClassicRules(limits, groups, allowance, deadlines, rebalance);
-        this.rules = new ConsumerRules(consumerLimits, image);
+        this.rules = new ConsumerRules(consumerLimits, image, admissions);
         this.consumers = new ConsumerGroups(
                 limits.groupsMax(), groups, allowance, deadlines, rules, new Migration(rules, limits));
         this.members = new ClassicMembers(consumers, rules, deadlines);
@@ -83,12 +87,68 @@ public final class GroupShard implements Shard<Outcome> {
         long before = bytesOf(groupId);
         Outcome outcome = event.get();
         groupBytes += bytesOf(groupId) - before;
+        endAdmissions(groupId);
         return outcome;
     }
 
     /** The cluster's topics have changed: consumer groups notice with the next heartbeat of a member. */
     public void onImage(ClusterImage image) {
         rules.image(image);
+    }
+
+    /** Must also follow {@link #onLoaded}, before any other event. */
+    public void onForwarding(ForwardedTopics topics) {
+        if (!topics.equals(admissions.forwarded())) {
+            admissions.follow(topics, allSubscribers()).forEach(this::review);
+        }
+    }
+
+    /** The groups that need this mirror's admission. */
+    public Map<String, Arrival> arrivals(String mirror) {
+        return allSubscribers().stream()
+                .filter(group -> admissions.mirrorsOf(group).contains(mirror))
+                .collect(Collectors.toMap(
+                        Subscribers::groupId,
+                        group -> new Arrival(
+                                admissions.admittedBy(group.groupId()).contains(mirror),
+                                group.isIdle(),
+                                group.topics())));
+    }
+
+    /** Replies with {@link Errors#NONE}. */
+    public Outcome onAdmission(long token, String mirror, String groupId, boolean admitted, long nowMs) {
+        Subscribers group = subscribers(groupId);
+        if (group != null && admissions.mirrorsOf(group).contains(mirror)) {
+            admissions.set(group.groupId(), mirror, admitted);
+            review(groupId);
+        }
+        return new Outcome.Builder(groupId, nowMs).reply(token, Errors.NONE).build();
+    }
+
+    /** A classic group follows its admission at once, and a consumer group with the next heartbeat. */
+    private void review(String groupId) {
+        deadlines.set(Rebalance.admission(groupId), 0);
+        rules.forget(groupId);
+    }
+
+    /** The mirror watches the source only for groups with members. */
+    private void endAdmissions(String groupId) {
+        if (!admissions.admittedBy(groupId).isEmpty() && membersOf(groupId) == 0) {
+            admissions.retain(groupId, mirror -> false);
+        }
+    }
+
+    /** Null without members. */
+    private Subscribers subscribers(String groupId) {
+        ConsumerGroup modern = consumers.get(groupId);
+        return membersOf(groupId) == 0 ? null : modern != null ? modern : groups.get(groupId);
+    }
+
+    private List<Subscribers> allSubscribers() {
+        return groupIds().stream()
+                .map(this::subscribers)
+                .filter(Objects::nonNull)
+                .toList();
     }
 
     /** The broker's settings have changed: each group follows with its next assignment. */
@@ -207,6 +267,7 @@ public final class GroupShard implements Shard<Outcome> {
             }
             offset++;
         }
+        endAdmissions(outcome.groupId());
     }
 
     /** The log is read: members of the last generation have one session timeout to be heard of. */
@@ -215,6 +276,11 @@ public final class GroupShard implements Shard<Outcome> {
         live = true;
         for (ClassicGroup group : groups.values()) {
             group.members().forEach(member -> rebalance.heard(group, member, nowMs));
+            group.withheld = !group.members().isEmpty()
+                    && group.members().stream().allMatch(member -> EmbeddedProtocol.isBlank(member.assignment));
+            if (group.withheld) {
+                review(group.groupId());
+            }
         }
         consumers.onLoaded(nowMs);
     }
@@ -248,6 +314,7 @@ public final class GroupShard implements Shard<Outcome> {
                 case SYNC -> rebalance.onSyncTimer(group, out);
                 case SESSION -> rebalance.onSessionTimer(group, due.memberId(), out);
                 case PENDING -> rebalance.onPendingTimer(group, due.memberId(), out);
+                case ADMISSION -> rebalance.onAdmissionTimer(group, out);
                 case REBALANCE -> rebalance.onProtocolChange(group, out);
                 case MEMBER, REVOKE, CLASSIC_JOIN, CLASSIC_SYNC -> throw new AssertionError(due);
             }
@@ -323,9 +390,12 @@ public final class GroupShard implements Shard<Outcome> {
         return offsets.sync(token, request, nowMs);
     }
 
-    /** Those of the topics that a live member of the group subscribes to. */
+    /** Those of the topics that a live member of the group subscribes to. Members that wait for their admission do not count. */
     public Set<String> subscribed(String groupId, Set<String> topics) {
-        return offsets.subscribed(groupId, topics);
+        Subscribers group = subscribers(groupId);
+        return group != null && admissions.mustWait(group) && group.isIdle()
+                ? Set.of()
+                : offsets.subscribed(groupId, topics);
     }
 
     /** The group's offsets for these topics. */

@@ -79,7 +79,12 @@ final class Migration {
         }
         draft.write(new TargetEpoch(groupId, new TargetStamp(epoch, 0)));
         draft.write(new Epoch(
-                groupId, new GroupEpoch(epoch, rules.hash(draft.group().topics()))));
+                groupId,
+                new GroupEpoch(
+                        epoch,
+                        group.withheld
+                                ? ConsumerGroup.WITHHELD
+                                : rules.hash(draft.group().topics()))));
         return draft;
     }
 

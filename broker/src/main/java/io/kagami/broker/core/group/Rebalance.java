@@ -6,6 +6,7 @@ import io.kagami.broker.core.group.GroupRecord.Metadata;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
 import org.apache.kafka.common.message.SyncGroupResponseData;
@@ -16,10 +17,17 @@ import org.apache.kafka.common.protocol.Errors;
  * that ends a member's wait answers it, and every phase that waits has a timer, so a group cannot stand still.
  */
 final class Rebalance {
+    /** The protocol of Kafka Streams, which fails on an assignment without its user data. */
+    private static final String STREAMS = "stream";
+    /** Well below the clients' request timeout. */
+    private static final long STREAMS_WAIT_MS = 5_000;
+
+    private final Admissions admissions;
     private final GroupLimits limits;
     private final Deadlines deadlines;
 
-    Rebalance(GroupLimits limits, Deadlines deadlines) {
+    Rebalance(GroupLimits limits, Deadlines deadlines, Admissions admissions) {
+        this.admissions = admissions;
         this.limits = limits;
         this.deadlines = deadlines;
     }
@@ -38,6 +46,10 @@ final class Rebalance {
 
     static Deadlines.Key pending(ClassicGroup group, String memberId) {
         return new Deadlines.Key(group.groupId(), Kind.PENDING, memberId);
+    }
+
+    static Deadlines.Key admission(String groupId) {
+        return new Deadlines.Key(groupId, Kind.ADMISSION, "");
     }
 
     /** The member was heard of. */
@@ -192,7 +204,15 @@ final class Rebalance {
     }
 
     /** The leader's assignments: appended, and the waiting members answered once that is safe. */
-    void assign(ClassicGroup group, Map<String, byte[]> assignments, Outcome.Builder out) {
+    void assign(ClassicGroup group, Map<String, byte[]> proposed, Outcome.Builder out) {
+        group.withheld = admissions.mustWait(group);
+        if (group.withheld && STREAMS.equals(group.protocol())) {
+            deadlines.set(admission(group.groupId()), out.nowMs + (group.isRunning() ? 0 : STREAMS_WAIT_MS));
+            return;
+        }
+        Map<String, byte[]> assignments = group.withheld
+                ? group.members().stream().collect(Collectors.toMap(Member::id, member -> EmbeddedProtocol.BLANK))
+                : proposed;
         Generation next = group.snapshot(group.members(), group.leader(), assignments, out.nowMs);
         out.append(new Metadata(group.groupId(), next));
         out.moved(group, group.phase(), GroupPhase.STABLE, group.generation(), "the leader has sent the assignments");
@@ -201,6 +221,24 @@ final class Rebalance {
                 out.reply(takeSync(member), synced(group, assignments.getOrDefault(member.id(), Member.NOTHING)));
                 heard(group, member, out.nowMs);
             }
+        }
+    }
+
+    /** A Streams group waits in SyncGroup. Its members are removed, which makes them drop their tasks and join again. */
+    void onAdmissionTimer(ClassicGroup group, Outcome.Builder out) {
+        boolean waits = admissions.mustWait(group);
+        boolean parked = group.phase() == GroupPhase.COMPLETING_REBALANCE
+                && group.member(group.leader()).syncing();
+        if (parked && waits) {
+            List.copyOf(group.members()).forEach(member -> remove(group, member, out));
+        }
+        if (parked || (group.phase() == GroupPhase.STABLE && group.withheld != waits)) {
+            prepare(
+                    group,
+                    waits
+                            ? "the group may have members on the mirror's source"
+                            : "the group no longer waits for the mirror's source",
+                    out);
         }
     }
 

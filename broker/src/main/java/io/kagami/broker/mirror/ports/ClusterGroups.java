@@ -10,6 +10,7 @@ import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;
@@ -48,6 +49,11 @@ public final class ClusterGroups implements LocalGroups {
 
         CompletionStage<Void> flush(int shard);
 
+        /** Omits the shards that cannot be read. */
+        CompletionStage<Map<String, Arrival>> arrivals(List<Integer> shards, String mirror);
+
+        CompletionStage<Void> admit(int shard, String mirror, String group, boolean admitted);
+
         CompletionStage<List<Rewound>> rewind(int shard, int sender, At partition, long toOffset, int leaderEpoch);
     }
 
@@ -55,6 +61,8 @@ public final class ClusterGroups implements LocalGroups {
 
     /** A sync reads hundreds of groups at once; all but the first arrive within this pause. */
     private static final long QUERY_PAUSE_MS = 5;
+
+    private static final long ARRIVALS_TIMEOUT_MS = 2_000;
 
     private final Cluster cluster;
     private final CoordinatorGroups local;
@@ -100,13 +108,41 @@ public final class ClusterGroups implements LocalGroups {
                 : queries.submit(OffsetsTopic.partitionOf(group, shards()), new Query(group, List.copyOf(partitions)));
     }
 
+    private Collection<List<Integer>> shardsByLeader() {
+        TopicImage offsets = cluster.image().topics().get(OffsetsTopic.NAME);
+        return IntStream.range(0, offsets == null ? 0 : offsets.partitions())
+                .boxed()
+                .collect(Collectors.groupingBy(shard -> offsets.partition(shard).leader()))
+                .values();
+    }
+
+    @Override
+    public CompletionStage<Map<String, Arrival>> arrivals(String mirror) {
+        return available(shardsByLeader().stream()
+                .map(shards -> Tasks.orTimeout(
+                        router.callOnce(shards.get(0), calls -> calls.arrivals(shards, mirror)), ARRIVALS_TIMEOUT_MS))
+                .toList());
+    }
+
+    /** A shard that is unavailable assigns no partitions either, and must not delay the groups of the others. */
+    private static CompletionStage<Map<String, Arrival>> available(
+            List<CompletableFuture<Map<String, Arrival>>> parts) {
+        return Tasks.all(parts.stream()
+                        .map(part -> part.exceptionally(unavailable -> Map.of()))
+                        .toList())
+                .thenApply(ClusterGroups::merge);
+    }
+
+    /** Not retried, because the decision would be outdated. */
+    @Override
+    public CompletionStage<Void> admit(String mirror, String group, boolean admitted) {
+        int shard = OffsetsTopic.partitionOf(group, shards());
+        return router.callOnce(shard, calls -> calls.admit(shard, mirror, group, admitted));
+    }
+
     @Override
     public CompletionStage<Map<String, Standing>> standings(Set<String> topics) {
-        TopicImage offsets = cluster.image().topics().get(OffsetsTopic.NAME);
-        Map<Integer, List<Integer>> byLeader = IntStream.range(0, offsets == null ? 0 : offsets.partitions())
-                .boxed()
-                .collect(Collectors.groupingBy(shard -> offsets.partition(shard).leader()));
-        return Tasks.all(byLeader.values().stream()
+        return Tasks.all(shardsByLeader().stream()
                         .map(shards -> standingsOfNode(shards, topics))
                         .toList())
                 .thenApply(ClusterGroups::merge);
@@ -217,6 +253,18 @@ public final class ClusterGroups implements LocalGroups {
         @Override
         public CompletionStage<Set<At>> delete(int shard, String group, Map<At, Change> changes) {
             return local.delete(shard, group, changes, this::isCurrent);
+        }
+
+        @Override
+        public CompletionStage<Map<String, Arrival>> arrivals(List<Integer> shards, String mirror) {
+            return available(shards.stream()
+                    .map(shard -> local.arrivals(shard, mirror).toCompletableFuture())
+                    .toList());
+        }
+
+        @Override
+        public CompletionStage<Void> admit(int shard, String mirror, String group, boolean admitted) {
+            return local.admit(shard, mirror, group, admitted);
         }
 
         private boolean isCurrent(At at, Change change) {

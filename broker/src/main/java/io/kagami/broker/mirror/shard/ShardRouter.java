@@ -53,27 +53,29 @@ public final class ShardRouter<T> {
         return result;
     }
 
+    public <R> CompletableFuture<R> callOnce(int shard, Function<T, CompletionStage<R>> work) {
+        return CompletableFuture.completedFuture(shard)
+                .thenCompose(number -> work.apply(calls.on(leader(number), api, "", CALL_TIMEOUT_MS)));
+    }
+
     private <R> void attempt(
             int shard, Function<T, CompletionStage<R>> work, CompletableFuture<R> result, long deadlineNanos) {
-        CompletableFuture.completedFuture(shard)
-                .thenCompose(number -> work.apply(calls.on(leader(number), api, "", CALL_TIMEOUT_MS)))
-                .whenComplete((value, failure) -> {
-                    Throwable cause = Causes.of(failure);
-                    if (failure == null) {
-                        result.complete(value);
-                    } else if (!(cause instanceof Refused refused)
-                            || !isRetriable(Errors.forCode(refused.errorCode()))) {
-                        result.completeExceptionally(cause);
-                    } else if (Platform.nanoTime() - deadlineNanos < 0) {
-                        LATER.execute(() -> attempt(shard, work, result, deadlineNanos));
-                    } else {
-                        String quorum = cluster.quorum().problem();
-                        result.completeExceptionally(new Refused(
-                                Errors.LEADER_NOT_AVAILABLE.code(),
-                                topic + "-" + shard + " is not available: " + cause.getMessage()
-                                        + (quorum.isEmpty() ? "" : ". " + quorum)));
-                    }
-                });
+        callOnce(shard, work).whenComplete((value, failure) -> {
+            Throwable cause = Causes.of(failure);
+            if (failure == null) {
+                result.complete(value);
+            } else if (!(cause instanceof Refused refused) || !isRetriable(Errors.forCode(refused.errorCode()))) {
+                result.completeExceptionally(cause);
+            } else if (Platform.nanoTime() - deadlineNanos < 0) {
+                LATER.execute(() -> attempt(shard, work, result, deadlineNanos));
+            } else {
+                String quorum = cluster.quorum().problem();
+                result.completeExceptionally(new Refused(
+                        Errors.LEADER_NOT_AVAILABLE.code(),
+                        topic + "-" + shard + " is not available: " + cause.getMessage()
+                                + (quorum.isEmpty() ? "" : ". " + quorum)));
+            }
+        });
     }
 
     /** On a single node no other leader can take over a shard whose disk has failed, so a retry would only delay a failover. */

@@ -2,6 +2,7 @@ package io.kagami.broker.core.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.ports.LocalGroups;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Members are restarted one by one with the other protocol, in both directions. */
 class MigrationTest {
@@ -34,6 +36,7 @@ class MigrationTest {
 
     /** A cooperative consumer of the classic protocol. */
     private final class Classic {
+        String protocol = "sticky";
         String id = "";
         final String instanceId;
         int generation = -1;
@@ -61,7 +64,7 @@ class MigrationTest {
                     .setRebalanceTimeoutMs(20_000);
             request.protocols()
                     .add(new JoinGroupRequestProtocol()
-                            .setName("sticky")
+                            .setName(protocol)
                             .setMetadata(array(MessageUtil.toVersionPrefixedByteBuffer((short) 3, subscription))));
             return request;
         }
@@ -105,7 +108,7 @@ class MigrationTest {
                         .setGroupInstanceId(instanceId)
                         .setGenerationId(generation)
                         .setProtocolType("consumer")
-                        .setProtocolName("sticky");
+                        .setProtocolName(protocol);
                 if (reply.leader().equals(id)) {
                     sync.setAssignments(assign(reply));
                 }
@@ -176,16 +179,20 @@ class MigrationTest {
         driver.createTopic("t", TOPIC_PARTITIONS);
     }
 
+    private void step() {
+        classics.forEach(Classic::act);
+        for (SimConsumer each : moderns) {
+            each.beat(driver, true);
+            each.reconcile();
+        }
+        owners();
+        driver.advance(1_000);
+    }
+
     /** Lets everybody act until it is quiet; never has a partition two owners. */
     private void settle() {
         for (int i = 0; i < 60; i++) {
-            classics.forEach(Classic::act);
-            for (SimConsumer modern : moderns) {
-                modern.beat(driver, true);
-                modern.reconcile();
-            }
-            owners();
-            driver.advance(1_000);
+            step();
         }
         assertThat(owners()).hasSize(TOPIC_PARTITIONS);
     }
@@ -356,5 +363,120 @@ class MigrationTest {
             settle();
             assertThat(type()).startsWith(policy.toClassic() ? "classic" : "consumer");
         }
+    }
+
+    private static final ForwardedTopics FORWARDED = new ForwardedTopics(Map.of("t", "m"), Map.of("m", "g"::equals));
+
+    private void admit(boolean admitted) {
+        driver.send((shard, token, now) -> shard.onAdmission(token, "m", "g", admitted, now));
+    }
+
+    private void changeCoordinator(ForwardedTopics topics) {
+        driver.restart();
+        driver.shard.onForwarding(topics);
+    }
+
+    private void join(String protocols) {
+        if (protocols.contains("classic")) {
+            classics.add(new Classic(null));
+            classics.add(new Classic("static"));
+        }
+        if (protocols.contains("consumer")) {
+            SimConsumer byRegex = new SimConsumer("g", "regex", null);
+            byRegex.regex = "t.*";
+            moderns.add(byRegex);
+        }
+    }
+
+    private void assertWaiting() {
+        for (int i = 0; i < 60; i++) {
+            step();
+            assertThat(owners()).isEmpty();
+        }
+        assertThat(driver.shard.arrivals("m"))
+                .isEqualTo(Map.of("g", new LocalGroups.Arrival(false, true, Set.of("t"))));
+        assertThat(driver.shard.subscribed("g", Set.of("t"))).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "consumer", "classic and consumer"})
+    void aGroupOnAForwardedTopicHasPartitionsOnlyWhileItIsAdmitted(String protocols) {
+        driver.shard.onForwarding(FORWARDED);
+        join(protocols);
+        assertWaiting();
+        changeCoordinator(FORWARDED);
+        assertWaiting();
+
+        admit(true);
+        settle();
+        assertThat(driver.shard.subscribed("g", Set.of("t"))).containsExactly("t");
+        changeCoordinator(FORWARDED);
+        classics.add(new Classic(null));
+        settle();
+
+        admit(false);
+        assertThat(driver.shard.arrivals("m").get("g").idle()).isFalse();
+        for (int i = 0; i < 5; i++) {
+            step();
+        }
+        assertWaiting();
+        changeCoordinator(ForwardedTopics.NONE);
+        settle();
+    }
+
+    @Test
+    void aWaitingGroupChangesItsProtocolAndStartsWhenForwardingEnds() {
+        driver.shard.onForwarding(FORWARDED);
+        join("classic");
+        assertWaiting();
+        join("consumer");
+        assertWaiting();
+        moderns.remove(0).leave(driver, -1);
+        assertWaiting();
+        driver.shard.onForwarding(ForwardedTopics.NONE);
+        settle();
+    }
+
+    @Test
+    void anAdmissionEndsWithTheLastMember() {
+        join("consumer");
+        settle();
+        driver.shard.onForwarding(FORWARDED);
+        settle();
+        moderns.remove(0).leave(driver, -1);
+        admit(true);
+        join("consumer");
+        assertWaiting();
+    }
+
+    @Test
+    void aGroupThatIsNotSyncedOrUsesNoForwardedTopicDoesNotWait() {
+        driver.shard.onForwarding(
+                new ForwardedTopics(Map.of("t", "m", "u", "n"), Map.of("m", "other"::equals, "n", "g"::equals)));
+        join("classic");
+        settle();
+        assertThat(driver.shard.arrivals("m")).isEmpty();
+        assertThat(driver.shard.arrivals("n")).isEmpty();
+    }
+
+    @Test
+    void aStreamsGroupNeverGetsABlankAssignment() {
+        driver.shard.onForwarding(FORWARDED);
+        Classic streams = new Classic(null);
+        streams.protocol = "stream";
+        classics.add(streams);
+        for (int i = 0; i < 60 || (i < 70 && driver.phase("g") != GroupPhase.COMPLETING_REBALANCE); i++) {
+            step();
+        }
+        assertThat(driver.replies.values())
+                .filteredOn(SyncGroupResponseData.class::isInstance)
+                .extracting(reply -> ((SyncGroupResponseData) reply).errorCode())
+                .containsOnly(Errors.UNKNOWN_MEMBER_ID.code());
+        admit(true);
+        settle();
+        admit(false);
+        step();
+        step();
+        assertThat(owners()).isEmpty();
     }
 }

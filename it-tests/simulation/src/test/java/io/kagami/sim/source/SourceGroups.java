@@ -72,7 +72,9 @@ public final class SourceGroups {
     ListGroupsResponseData list(int node) {
         requests++;
         ListGroupsResponseData body = new ListGroupsResponseData();
-        for (String group : committed.keySet()) {
+        Set<String> all = new TreeSet<>(committed.keySet());
+        all.addAll(active);
+        for (String group : all) {
             if (coordinator(group) == node || group.equals(listedStill.get(node))) {
                 body.groups()
                         .add(new ListedGroup()

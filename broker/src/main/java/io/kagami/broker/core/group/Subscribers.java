@@ -1,0 +1,17 @@
+package io.kagami.broker.core.group;
+
+import java.util.Set;
+
+/** A group of either protocol, as {@link Admissions} sees it. */
+interface Subscribers {
+    String groupId();
+
+    /** The topics that any member subscribes to. */
+    Set<String> topics();
+
+    /** Whether the last assignment was given to the members. The log has this, so it survives a change of coordinator. */
+    boolean isRunning();
+
+    /** Whether no member has partitions, or is still giving them up. */
+    boolean isIdle();
+}

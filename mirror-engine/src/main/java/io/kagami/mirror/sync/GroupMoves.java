@@ -1,0 +1,222 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.Flow;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalGroups.Arrival;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceMembers;
+import io.kagami.mirror.source.SourceMembers.Members;
+import io.kagami.mirror.source.SourceMembers.Presence;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Lets a group on forwarded topics consume on the destination only while it has no members on the source. The group's coordinator keeps the admission, and
+ * nothing changes while the source's state is unknown. Each group has one step in progress at most. Used on the mirror's loop only.
+ */
+final class GroupMoves {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupMoves.class);
+    private static final long POLL_MS = 1_000;
+    /** A failover starts a waiting group at its synced offsets, so they are kept this recent. */
+    private static final long REFRESH_MS = 5_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final GroupSync sync;
+    private final SourceMembers members;
+    private final OffsetWriteBack writeBack;
+    private final Supplier<List<LocalCluster.TopicDelta>> deltas;
+    private final Set<String> forwarded = new HashSet<>();
+    private final Set<String> busy = new HashSet<>();
+    /** Why each group waits. */
+    private final Map<String, String> waiting = new TreeMap<>();
+
+    private boolean polling;
+    private boolean closed;
+    private long refreshAtMs;
+
+    GroupMoves(MirrorContext mirror, SourceCluster source, GroupSync sync) {
+        this.mirror = mirror;
+        this.source = source;
+        this.sync = sync;
+        this.members = new SourceMembers(new Flow(mirror.executor()), source);
+        this.writeBack = new OffsetWriteBack(mirror, source);
+        this.deltas = mirror.cluster().topicDeltas(mirror.name());
+    }
+
+    void onMetadata() {
+        for (LocalCluster.TopicDelta delta : deltas.get()) {
+            if (delta.after() != null && delta.after().isForwarded()) {
+                forwarded.add(delta.name());
+            } else {
+                forwarded.remove(delta.name());
+            }
+        }
+        if (!polling) {
+            poll();
+        }
+    }
+
+    private void poll() {
+        polling = !closed && !forwarded.isEmpty();
+        if (!polling) {
+            waiting.clear();
+            writeBack.groups().forEach(writeBack::forget);
+            return;
+        }
+        // What is read of these groups may be older than the result of their step.
+        Set<String> unfinished = Set.copyOf(busy);
+        mirror.onLoop(
+                mirror.groups().arrivals(mirror.name()),
+                arrivals -> {
+                    mirror.executor().after(POLL_MS, this::poll);
+                    onArrivals(arrivals, unfinished);
+                },
+                failure -> {
+                    mirror.executor().after(POLL_MS, this::poll);
+                    waiting.replaceAll((group, before) -> Texts.reason(failure));
+                });
+    }
+
+    private void onArrivals(Map<String, Arrival> arrivals, Set<String> unfinished) {
+        waiting.keySet()
+                .removeIf(group ->
+                        !arrivals.containsKey(group) || arrivals.get(group).admitted());
+        Set<String> groups = new TreeSet<>(arrivals.keySet());
+        groups.addAll(writeBack.groups());
+        members.retain(groups);
+        groups.removeAll(unfinished);
+        busy.addAll(groups);
+        members.of(groups, found -> onMembers(arrivals, found));
+        if (!waiting.isEmpty() && source.isReachable() && mirror.executor().elapsedMs() >= refreshAtMs) {
+            refreshAtMs = Long.MAX_VALUE;
+            sync.only(
+                    Set.copyOf(waiting.keySet()),
+                    false,
+                    inexact -> refreshAtMs = mirror.executor().elapsedMs() + REFRESH_MS);
+        }
+    }
+
+    private void onMembers(Map<String, Arrival> arrivals, Map<String, Members> found) {
+        Set<String> ready = new TreeSet<>();
+        found.forEach((group, onSource) -> {
+            Arrival arrival = arrivals.get(group);
+            boolean empty = onSource.presence() == Presence.EMPTY;
+            if (onSource.exist() || (arrival == null && !empty)) {
+                writeBack.forget(group);
+            }
+            if (arrival == null) {
+                writeBack.finish(group, () -> busy.remove(group));
+            } else if (arrival.admitted()) {
+                watch(group, arrival, onSource);
+            } else if (!empty) {
+                keepWaiting(group, reason(onSource));
+            } else if (arrival.idle()) {
+                ready.add(group);
+            } else {
+                keepWaiting(group, "its members are giving up their partitions");
+            }
+        });
+        if (!ready.isEmpty()) {
+            sync.only(ready, true, inexact -> onSynced(ready, arrivals, inexact));
+        }
+    }
+
+    private void watch(String group, Arrival arrival, Members onSource) {
+        if (onSource.exist()) {
+            admit(group, false);
+        } else if (onSource.presence() == Presence.EMPTY) {
+            writeBack.track(group, arrival.topics());
+            writeBack.write(group, () -> busy.remove(group));
+        } else {
+            busy.remove(group);
+        }
+    }
+
+    private void onSynced(Set<String> groups, Map<String, Arrival> arrivals, GroupSync.Obstacles obstacles) {
+        List<String> synced = new ArrayList<>();
+        for (String group : groups) {
+            obstacles
+                    .of(group, arrivals.get(group).topics())
+                    .ifPresentOrElse(reason -> keepWaiting(group, reason), () -> synced.add(group));
+        }
+        // A member may have joined during the sync. The coordinators are looked up again, because a deposed one would
+        // not know.
+        new SourceMembers(new Flow(mirror.executor()), source)
+                .of(
+                        synced,
+                        found -> found.forEach((group, onSource) -> {
+                            if (onSource.presence() == Presence.EMPTY) {
+                                writeBack.track(group, arrivals.get(group).topics());
+                                admit(group, true);
+                            } else {
+                                keepWaiting(group, reason(onSource));
+                            }
+                        }));
+    }
+
+    private static String reason(Members onSource) {
+        return onSource.exist()
+                ? "it has members on the source"
+                : "its members on the source are not known: " + onSource.problem();
+    }
+
+    private void keepWaiting(String group, String reason) {
+        if (polling) {
+            waiting.put(group, reason);
+        }
+        busy.remove(group);
+    }
+
+    private void admit(String group, boolean admitted) {
+        if (closed) {
+            return;
+        }
+        mirror.onLoop(
+                mirror.groups().admit(mirror.name(), group, admitted),
+                done -> {
+                    LOG.atInfo()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("group", Printable.logValue(group))
+                            .log(
+                                    admitted
+                                            ? "A group has no members on the source and starts on this cluster"
+                                            : "A group has members on the source and loses its partitions on this cluster");
+                    waiting.remove(group);
+                    busy.remove(group);
+                },
+                failure -> keepWaiting(group, Texts.reason(failure)));
+    }
+
+    List<Notice> warnings() {
+        List<Notice> notices = new ArrayList<>();
+        notice(StatusCode.GROUPS_WAITING, waiting).ifPresent(notices::add);
+        notice(StatusCode.OFFSETS_NOT_WRITTEN_BACK, writeBack.failures()).ifPresent(notices::add);
+        return notices;
+    }
+
+    private static Optional<Notice> notice(StatusCode code, Map<String, String> reasons) {
+        return reasons.isEmpty()
+                ? Optional.empty()
+                : Optional.of(code.of(
+                        Texts.named(reasons.keySet(), group -> Printable.of(group) + " (" + reasons.get(group) + ")")));
+    }
+
+    void close() {
+        closed = true;
+    }
+}
