@@ -5,7 +5,9 @@ import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.NettyClusterClient;
+import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.MachineProcess;
@@ -79,6 +81,13 @@ public final class Client {
         try (reply) {
             return response.cast(reply.body());
         }
+    }
+
+    /** For pipelined requests. It also reaches a node that the metadata omits. {@link #backOff} may close it. */
+    public Connection connect(int node) {
+        cluster.learn(List.of(
+                new Node(node, world.node(node).machine().address().getHostAddress(), io.kagami.sim.world.Node.PORT)));
+        return await(() -> cluster.connect(node));
     }
 
     public int coordinator(byte keyType, String key) {

@@ -1,11 +1,11 @@
 package io.kagami.sim.push;
 
 import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+import static io.kagami.sim.mirror.TargetWorld.codes;
+import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static io.kagami.sim.push.PushWorld.GROUP;
 import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
-import static io.kagami.sim.push.PushWorld.TOPIC;
-import static io.kagami.sim.push.PushWorld.codes;
-import static io.kagami.sim.push.PushWorld.refusal;
 import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,33 +1,20 @@
 package io.kagami.sim.push;
 
-import static io.kagami.sim.push.PushWorld.PARTITIONS;
-import static io.kagami.sim.push.PushWorld.TOPIC;
+import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
-import io.kagami.broker.core.cluster.OwnTopics;
-import io.kagami.broker.core.cluster.PartitionImage;
-import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
-import io.kagami.sim.client.RequestFailed;
-import io.kagami.sim.fault.Health;
-import io.kagami.sim.mirror.Applications;
-import io.kagami.sim.net.Network;
+import io.kagami.sim.fault.AimedFaults;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.HashSet;
-import java.util.List;
 import java.util.Queue;
-import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
-import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -48,10 +35,8 @@ final class PushFaults {
     private final Mix mix;
     private final Consumer<Outcome> outcomes;
     private final SplittableRandom random;
-    private final Applications admin;
+    private final AimedFaults aimed;
     private final Queue<Supplier<WriteFault>> armed = new ArrayDeque<>();
-    /** The nodes, brokers and clients that a fault is using. */
-    private final Set<Object> claimed = new HashSet<>();
 
     private boolean inHandover;
     private int started;
@@ -63,7 +48,7 @@ final class PushFaults {
         this.mix = mix;
         this.outcomes = outcomes;
         this.random = world.simulated.scheduler().newRandom();
-        this.admin = new Applications(world.simulated);
+        this.aimed = new AimedFaults(world, random);
         world.target.faults = this::onRequest;
     }
 
@@ -87,9 +72,7 @@ final class PushFaults {
     /** Waits for the faults that have started, and drops the others. */
     void end() {
         armed.clear();
-        world.simulated.await(
-                2 * PushWorld.PATIENCE_MS, claimed::isEmpty, () -> "The faults of " + claimed + " do not end");
-        Health.awaitRecovery(world.simulated);
+        aimed.awaitEnd();
     }
 
     private WriteFault onRequest(ApiMessage request) {
@@ -140,7 +123,7 @@ final class PushFaults {
 
     private WriteFault start(Mix.Event event) {
         SourceLog log = world.log(partition);
-        Node node = victim();
+        Node node = aimed.victim(partition, inHandover);
         world.simulated.note("FAULT", event + " at partition " + partition + ", " + node);
         return switch (event) {
             case REJECTED_WRITE -> WriteFault.REJECTED;
@@ -148,86 +131,30 @@ final class PushFaults {
             case LOST_RESPONSE -> WriteFault.LOST_RESPONSE;
             case SLOW_WRITE -> WriteFault.SLOW;
             case LATE_WRITE -> WriteFault.LATE;
-            case TARGET_ELECTION -> beside(log, () -> world.target.elect(log));
-            case TARGET_KILL ->
-                beside(world.source, () -> {
-                    int id = log.leader;
-                    world.source.nodes.get(id).stop();
-                    world.source.logs(TOPIC).stream()
-                            .filter(each -> each.leader == id)
-                            .forEach(world.target::elect);
-                    hold();
-                    world.source.nodes.get(id).start();
-                });
-            case KILL ->
-                beside(node, () -> {
-                    node.kill();
-                    hold();
-                    node.start();
-                });
-            case STOP ->
-                beside(node, () -> {
-                    node.stop().join();
-                    node.start();
-                });
-            case LEADER_MOVE -> beside(admin, this::moveLeader);
-            case PROCESS_PAUSE ->
-                beside(node, () -> {
-                    node.process().pause();
-                    depose(node, silenceMs());
-                    node.process().resume();
-                });
-            case ISOLATION ->
-                beside(node, () -> {
-                    Runnable restore = world.simulated.isolate(node.machine());
-                    depose(node, silenceMs());
-                    restore.run();
-                });
-            case QUORUM_CUT -> beside(node, () -> cutFromQuorum(node));
+            case TARGET_ELECTION -> aimed.elect(log);
+            case TARGET_KILL -> aimed.killLeader(log);
+            case KILL -> aimed.kill(node);
+            case STOP -> aimed.stop(node);
+            case LEADER_MOVE -> aimed.moveLeader(partition);
+            case PROCESS_PAUSE -> aimed.pause(node, () -> depose(node, silenceMs()));
+            case ISOLATION -> aimed.isolate(node, () -> depose(node, silenceMs()));
+            case QUORUM_CUT -> aimed.cutFromQuorum(node, () -> depose(node, random.nextInt(VERY_LONG_MS)));
             case DELETE_RECORDS ->
-                beside(
-                        admin,
-                        () -> attempt(() -> admin.records.deleteBefore(
-                                new TopicPartition(TOPIC, partition), deletionOffset(partition))));
+                aimed.request(admin ->
+                        admin.records.deleteBefore(new TopicPartition(TOPIC, partition), deletionOffset(partition)));
             case PAUSE_AND_RESUME ->
-                beside(
+                aimed.beside(
                         world.operator,
                         () -> interrupt(() -> world.operator.pause(TOPIC), () -> world.operator.resume(TOPIC)));
             case OFF_AND_ON ->
                 inHandover || mix.hazard() != Mix.Hazard.NONE
                         ? WriteFault.NONE
-                        : beside(
+                        : aimed.beside(
                                 world.operator,
                                 () -> interrupt(
                                         () -> world.operator.push(TOPIC, Permit.OFF),
                                         () -> world.operator.push(TOPIC)));
         };
-    }
-
-    private Node victim() {
-        TopicImage states = world.mirror.topic(OwnTopics.MIRROR_STATE);
-        int leader = (inHandover && states != null && random.nextInt(4) > 0
-                        ? states.partition(0)
-                        : world.mirror.topic(TOPIC).partition(partition))
-                .leader();
-        return leader == PartitionImage.NO_LEADER
-                ? Mix.pick(random, world.simulated.nodes())
-                : world.simulated.node(leader);
-    }
-
-    /** Runs the fault while the request is served, unless another fault has its subject. The request may outlast its sender. */
-    private WriteFault beside(Object subject, Runnable fault) {
-        if (claimed.add(subject)) {
-            world.simulated.scheduler().after(random.nextInt(mix.replicationMsMax()), () -> {
-                fault.run();
-                claimed.remove(subject);
-            });
-        }
-        return random.nextInt(4) == 0 ? WriteFault.SLOW : WriteFault.NONE;
-    }
-
-    private void hold() {
-        world.simulated.sleep(random.nextInt(random.nextInt(3) == 0 ? LONG_MS : SHORT_MS));
     }
 
     private int silenceMs() {
@@ -239,45 +166,8 @@ final class PushFaults {
     }
 
     private void depose(Node node, int durationMs) {
-        int led = partition;
-        boolean leads = world.mirror.topic(TOPIC).partition(led).ledBy(node.id());
-        world.simulated.sleep(durationMs);
-        if (leads && !world.mirror.topic(TOPIC).partition(led).ledBy(node.id())) {
+        if (aimed.isDeposedAfter(node, partition, durationMs)) {
             outcomes.accept(Outcome.DEPOSED_PUSHER);
-        }
-    }
-
-    private void cutFromQuorum(Node node) {
-        Network network = world.simulated.network();
-        List<Network.Link> links = world.simulated.nodes().stream()
-                .filter(other -> other != node)
-                .map(other -> other.machine().address())
-                .flatMap(other -> Stream.of(
-                        network.link(node.machine().address(), other),
-                        network.link(other, node.machine().address())))
-                .toList();
-        links.forEach(Network.Link::cut);
-        depose(node, links.isEmpty() ? 0 : random.nextInt(VERY_LONG_MS));
-        links.forEach(Network.Link::restore);
-    }
-
-    private void moveLeader() {
-        TopicPartition moved = new TopicPartition(TOPIC, partition);
-        List<Integer> replicas =
-                new ArrayList<>(world.mirror.topic(TOPIC).partition(partition).replicas());
-        Collections.rotate(replicas, 1);
-        attempt(() -> {
-            admin.admin.reassign(moved, replicas);
-            admin.admin.elect(ElectionType.PREFERRED, moved);
-        });
-    }
-
-    private void attempt(Runnable request) {
-        try {
-            admin.client.refresh();
-            request.run();
-        } catch (RequestFailed e) {
-            world.simulated.note("FAULT", "the request failed: " + e.getMessage());
         }
     }
 

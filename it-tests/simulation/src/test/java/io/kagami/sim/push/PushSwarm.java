@@ -1,8 +1,8 @@
 package io.kagami.sim.push;
 
 import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
-import static io.kagami.sim.push.PushWorld.TOPIC;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

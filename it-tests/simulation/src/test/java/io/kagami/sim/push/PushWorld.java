@@ -16,13 +16,10 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.disk.SimFileSystem;
-import io.kagami.sim.mirror.Applications;
-import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.mirror.ReplicaLog;
-import io.kagami.sim.source.Source;
+import io.kagami.sim.mirror.TargetWorld;
 import io.kagami.sim.source.SourceLog;
-import io.kagami.sim.source.Target;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.Violation;
@@ -39,7 +36,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -49,21 +45,11 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
-/** A {@link MirrorWorld} whose source is also the target of a push, with one topic and one group. */
-final class PushWorld {
-    static final String TOPIC = "t0";
+/** The push of one topic with one group. */
+final class PushWorld extends TargetWorld {
     static final String GROUP = "g";
-    static final int PARTITIONS = 2;
-    static final long PATIENCE_MS = 180_000;
     static final long HANDOVER_MS = 60_000;
-    private static final long POLL_MS_MAX = 3_000;
 
-    final World simulated;
-    final MirrorWorld mirror;
-    final Source source;
-    final Target target;
-
-    final Applications applications;
     final Writer writer;
     /** The overrides that the topic is created with, and that the target must have after a handover. */
     final Map<String, String> configs = new TreeMap<>();
@@ -78,30 +64,9 @@ final class PushWorld {
     private int handovers;
 
     PushWorld(World simulated, int nodes) {
-        this.simulated = simulated;
-        this.mirror = new MirrorWorld(
-                simulated,
-                nodes,
-                Map.of(
-                        "mirror.metadata.refresh.interval.ms",
-                        "5000",
-                        "log.cleaner.backoff.ms",
-                        "1000",
-                        "replica.lag.time.max.ms",
-                        "4000",
-                        "offsets.topic.num.partitions",
-                        "1",
-                        "transaction.state.log.num.partitions",
-                        "1",
-                        "mirror.state.topic.num.partitions",
-                        "1"));
-        this.source = mirror.source;
-        this.target = new Target(source);
+        super(simulated, nodes);
         this.operator = mirror.operator;
-        this.applications = mirror.applications;
         this.writer = new Writer(this, "writer");
-        source.holes = 0;
-        mirror.configs.keySet().removeAll(Set.of("fetch.max.bytes", "fetch.response.max.bytes"));
     }
 
     static void simulate(Consumer<PushWorld> scenario) {
@@ -180,10 +145,6 @@ final class PushWorld {
 
     PushAudit audit(int partition) {
         return audits.get(partition);
-    }
-
-    SourceLog log(int partition) {
-        return source.log(TOPIC, partition);
     }
 
     void deleteRecords(int partition, long offset) {
@@ -289,18 +250,6 @@ final class PushWorld {
     void requireIdentical(int partition, long end) {
         Optional<String> difference = audit(partition).difference(end);
         Violation.require(difference.isEmpty(), Invariant.IDENTICAL_PUSH, difference::get);
-    }
-
-    /** For a condition that sends requests. Returns false on a timeout. */
-    boolean poll(BooleanSupplier condition) {
-        long deadlineMs = mirror.nowMs() + PATIENCE_MS;
-        for (long pauseMs = 100; !condition.getAsBoolean(); pauseMs = Math.min(POLL_MS_MAX, pauseMs * 3 / 2)) {
-            if (mirror.nowMs() > deadlineMs) {
-                return false;
-            }
-            mirror.run(pauseMs);
-        }
-        return true;
     }
 
     /** Repeats a command until it succeeds. After a lost response, an ended push may already be gone. */
@@ -431,23 +380,5 @@ final class PushWorld {
 
     private static void require(boolean holds, Supplier<String> otherwise) {
         Violation.require(holds, Invariant.COMPLETE_HANDOVER, otherwise);
-    }
-
-    static List<StatusCode> codes(MirrorResponse response) {
-        return codes(response.topics().stream()
-                .flatMap(topic -> topic.causes().stream())
-                .toList());
-    }
-
-    static List<StatusCode> codes(List<Notice> notices) {
-        return notices.stream().map(notice -> StatusCode.valueOf(notice.code())).toList();
-    }
-
-    /** Asserts that the command has failed, and returns the reasons. */
-    static List<StatusCode> refusal(MirrorResponse response) {
-        if (Operator.errorOf(response) == 0) {
-            throw new AssertionError("The command succeeded: " + response);
-        }
-        return codes(response);
     }
 }

@@ -15,9 +15,10 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.WriteTxnMarkersRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Makes a source accept the requests of a push, by Kafka's rules. It has no cleaner and no retention of its own. */
+/** Makes a source accept pushes and forwarded writes, by Kafka's rules. It has no cleaner and no retention of its own. */
 public final class Target {
     public static final long PRODUCER_EXPIRATION_MS = 86_400_000;
     private static final int LATE_MS_MAX = 4_000;
@@ -133,6 +134,11 @@ public final class Target {
     public void elect(SourceLog log, long end) {
         log(log).elect(end, () -> source.elect(log));
         source.env.after(STALE_METADATA_MS, () -> source.old = null);
+    }
+
+    /** Appends the batch of one of the source's own producers, who ignores the result. */
+    public void write(SourceLog log, MemoryRecords batch) {
+        log(log).append(batch, result -> source.env.note("a direct write: " + result));
     }
 
     /** Whether a late request has yet to be applied. */

@@ -58,7 +58,7 @@ final class TargetWrites {
 
     private void produce(ProduceRequestData request) {
         if (request.acks() != -1) {
-            throw new AssertionError("A push must use acks=all");
+            throw new AssertionError("Kagami must write with acks=all");
         }
         var body = new ProduceResponseData();
         response = () -> body;

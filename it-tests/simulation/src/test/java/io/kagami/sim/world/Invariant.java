@@ -57,5 +57,11 @@ public enum Invariant {
     /** A push fails only after a foreign write, a request that outlasts its wait, or a loss of acknowledged records. */
     NO_NEEDLESS_FAILURE,
     /** A handover leaves one writable side, which has every acknowledged record, group offset and config. */
-    COMPLETE_HANDOVER
+    COMPLETE_HANDOVER,
+    /** The batches of an idempotent producer are in the log once and in order. */
+    EXACTLY_ONCE,
+    /** The producers of a forwarded topic get only errors after which they can send the same batch again. */
+    RETRIABLE_ERRORS,
+    /** After a drain, no forwarded write lands on the source. After a failed one, forwarding is open. */
+    CLEAN_SWITCH
 }
