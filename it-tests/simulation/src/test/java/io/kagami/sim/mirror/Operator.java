@@ -162,6 +162,10 @@ public final class Operator {
         return command(PrivateApi.PUSH_MIRROR_TOPICS, request(topics, permits));
     }
 
+    public MirrorResponse forward(String topics, Permit... permits) {
+        return command(PrivateApi.FORWARD_MIRROR_TOPICS, request(topics, permits));
+    }
+
     public MirrorResponse handOver(String topics, long timeoutMs, Permit... permits) {
         MirrorTopicsRequest plain = request(topics, permits);
         return command(

@@ -1,0 +1,145 @@
+package io.kagami.sim.forward;
+
+import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+
+import io.kagami.mirror.core.Forwarding.Stage;
+import io.kagami.sim.fault.AimedFaults;
+import io.kagami.sim.source.WriteFault;
+import io.kagami.sim.world.Node;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.protocol.ApiMessage;
+
+/** Starts each fault when a forwarded write reaches the source, or when a drain closes forwarding. */
+final class ForwardFaults {
+    /** The shortest silence that can depose a leader. */
+    private static final int SILENCE_MS_MIN = 7_000;
+
+    private static final int SILENCE_MS_MAX = 14_000;
+
+    /** Long enough for a drain to finish without the silent node. */
+    private static final int LONG_SILENCE_MS = 30_000;
+
+    /** What an isolated node has sent arrives with the next retransmission. */
+    private static final int RETRANSMISSION_MS = 7_000;
+
+    private final ForwardWorld world;
+    private final Consumer<Outcome> outcomes;
+    private final SplittableRandom random;
+    private final AimedFaults aimed;
+    private final Queue<Mix.Event> armed = new ArrayDeque<>();
+
+    /** Keeps writing to a silent node. Without idempotence, the source appends whatever that node forwards. */
+    private final Producer stale;
+
+    ForwardFaults(ForwardWorld world, Consumer<Outcome> outcomes) {
+        this.world = world;
+        this.outcomes = outcomes;
+        this.random = world.simulated.scheduler().newRandom();
+        this.aimed = new AimedFaults(world, random);
+        this.stale = world.newProducer(Producer.Kind.NOT_IDEMPOTENT, 2_000);
+        world.target.faults = this::onRequest;
+    }
+
+    void arm(Mix.Event event) {
+        armed.add(event);
+    }
+
+    boolean isArmed() {
+        return !armed.isEmpty();
+    }
+
+    /** A fault of a node prefers the coordinator. A fault of a write hits one that is still on its way, or the first after a reopening. */
+    void startInSwitch(Mix.Event event) {
+        int partition = random.nextInt(PARTITIONS);
+        if (writeFault(event) == WriteFault.NONE) {
+            start(event, partition, aimed.victim(partition, true));
+        } else {
+            arm(event);
+        }
+    }
+
+    /** Waits for the faults that have started, and drops the others. */
+    void end() {
+        armed.clear();
+        aimed.awaitEnd();
+    }
+
+    private WriteFault onRequest(ApiMessage request) {
+        if (armed.isEmpty()
+                || !(request instanceof ProduceRequestData produce)
+                || (world.stage() == Stage.OPEN && random.nextInt(3) > 0)) {
+            return WriteFault.NONE;
+        }
+        int partition =
+                produce.topicData().iterator().next().partitionData().get(0).index();
+        WriteFault fault = start(armed.remove(), partition, aimed.victim(partition, false));
+        if (fault == WriteFault.VERY_LATE) {
+            world.audit.onLongDelay();
+        } else if (fault == WriteFault.LATE || fault == WriteFault.LOST_RESPONSE) {
+            outcomes.accept(fault == WriteFault.LATE ? Outcome.LATE_WRITE : Outcome.LOST_RESPONSE);
+        }
+        return fault;
+    }
+
+    private static WriteFault writeFault(Mix.Event event) {
+        return switch (event) {
+            case REJECTED_WRITE -> WriteFault.REJECTED;
+            case UNACKNOWLEDGED_WRITE -> WriteFault.UNACKNOWLEDGED;
+            case LOST_RESPONSE -> WriteFault.LOST_RESPONSE;
+            case SLOW_WRITE -> WriteFault.SLOW;
+            case LATE_WRITE -> WriteFault.LATE;
+            case VERY_LATE_WRITE -> WriteFault.VERY_LATE;
+            default -> WriteFault.NONE;
+        };
+    }
+
+    private WriteFault start(Mix.Event event, int partition, Node node) {
+        world.simulated.note("FAULT", event + " at partition " + partition + ", " + node);
+        return switch (event) {
+            case SOURCE_ELECTION -> aimed.elect(world.log(partition));
+            case SOURCE_KILL -> aimed.killLeader(world.log(partition));
+            case CLIENT_DISCONNECT -> aimed.beside(world, () -> world.producers.forEach(Producer::disconnect));
+            case KILL -> {
+                node.process().exited().thenRun(this::onKill);
+                yield aimed.kill(node);
+            }
+            case STOP -> aimed.stop(node);
+            case LEADER_MOVE -> aimed.moveLeader(partition);
+            case PROCESS_PAUSE ->
+                aimed.pause(node, () -> {
+                    world.audit.onLongDelay();
+                    depose(node, partition);
+                });
+            case ISOLATION ->
+                aimed.isolate(node, () -> {
+                    world.audit.onLongDelay();
+                    depose(node, partition);
+                    aimed.beside(new Object(), () -> world.simulated.sleep(RETRANSMISSION_MS));
+                });
+            case QUORUM_CUT -> aimed.cutFromQuorum(node, () -> depose(node, partition));
+            default -> writeFault(event);
+        };
+    }
+
+    private void onKill() {
+        if (world.stage() == Stage.CLOSED && !world.mirror.writable(TOPIC, 0)) {
+            outcomes.accept(Outcome.KILL_DURING_SWITCH);
+        }
+    }
+
+    private void depose(Node node, int partition) {
+        stale.pinned = node;
+        stale.write(partition);
+        boolean outlastsDrain = world.simulated.nodes().size() > 1 && random.nextInt(3) == 0;
+        if (aimed.isDeposedAfter(
+                node, partition, outlastsDrain ? LONG_SILENCE_MS : random.nextInt(SILENCE_MS_MIN, SILENCE_MS_MAX))) {
+            outcomes.accept(Outcome.DEPOSED_LEADER);
+        }
+        stale.pinned = null;
+    }
+}

@@ -1,0 +1,80 @@
+package io.kagami.sim.forward;
+
+import io.kagami.sim.mutant.Mutant;
+import io.kagami.sim.source.WriteFault;
+import io.kagami.sim.world.Invariant;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Each mutant drops one rule of forwarding. Without it, the same scenario passes in {@link ForwardTest} or {@link SwitchTest}. */
+class ForwardMutantsTest {
+    private static final String PARTITION = "mirror/forward/PartitionForward";
+    private static final String QUEUE = "mirror/forward/ProducerQueue";
+    private static final List<Mutant> ALL = List.of(
+            mutant(
+                    "a leader forwards after the close",
+                    Set.of(Invariant.CLEAN_SWITCH),
+                    1,
+                    SwitchTest::writeDuringSwitch,
+                    Mutant.edit(PARTITION, "case CLOSED -> Route.WAIT;", "case CLOSED -> Route.SOURCE;")),
+            mutant(
+                    "a deposed leader forwards without a lease",
+                    Set.of(Invariant.CLEAN_SWITCH),
+                    3,
+                    SwitchTest::drainWithoutTheLeader,
+                    Mutant.edit(QUEUE, "!context.lease().isHeldFor(this)", "false")),
+            mutant(
+                    "the switch ignores an unanswered write",
+                    Set.of(Invariant.CLEAN_SWITCH),
+                    1,
+                    world -> SwitchTest.drainBeforeWrite(world, WriteFault.LATE),
+                    Mutant.edit(PARTITION, "context.nowMs() < fenceMs", "false")),
+            mutant(
+                    "the stop expires forwarded producers",
+                    Set.of(Invariant.EXACTLY_ONCE),
+                    1,
+                    SwitchTest::retryAcrossSwitch,
+                    Mutant.edit("log/core/ProducerTable", "resetExcept(control.aliasNamespace());", "reset();")),
+            mutant(
+                    "a producer has no alias",
+                    Set.of(Invariant.DURABILITY, Invariant.RETRIABLE_ERRORS),
+                    1,
+                    ForwardTest::collide,
+                    Mutant.edit("log/core/ProducerAlias", "producerId ^ mask(namespace)", "producerId")),
+            mutant(
+                    "a write is acknowledged before it is mirrored",
+                    Set.of(Invariant.DURABILITY),
+                    1,
+                    ForwardTest::failOverBeforeTheCopy,
+                    Mutant.edit(PARTITION, "returning.peek().lastOffset() < log.get().highWatermark()", "true")),
+            mutant(
+                    "sequences have no gate",
+                    Set.of(Invariant.RETRIABLE_ERRORS, Invariant.EXACTLY_ONCE),
+                    1,
+                    world -> ForwardTest.failFirstBatch(world, WriteFault.REJECTED),
+                    Mutant.edit("mirror/forward/SequenceGate", "!follows && first != refused", "false")));
+
+    private static Mutant mutant(
+            String name, Set<Invariant> expected, int nodes, Consumer<ForwardWorld> scenario, Mutant.Edit edit) {
+        return new Mutant(
+                name,
+                expected,
+                Boolean.getBoolean("unaimed")
+                        ? seed -> ForwardSwarm.run(seed, outcome -> {})
+                        : seed -> ForwardWorld.run(seed, nodes, scenario),
+                List.of(edit));
+    }
+
+    static List<Mutant> mutants() {
+        return Mutant.selected(ALL);
+    }
+
+    @ParameterizedTest
+    @MethodSource("mutants")
+    void isDetected(Mutant mutant) {
+        mutant.requireDetected();
+    }
+}

@@ -1,0 +1,168 @@
+package io.kagami.sim.forward;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+import static io.kagami.sim.mirror.TargetWorld.codes;
+import static io.kagami.sim.mirror.TargetWorld.refusal;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.mirror.core.Forwarding.Stage;
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.net.Network;
+import io.kagami.sim.source.WriteFault;
+import java.util.Map;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Forwarding before the drain, and its end without one. */
+class ForwardTest {
+    @Test
+    void aProducerIdOfTheSourceDoesNotCollide() {
+        ForwardWorld.simulate(ForwardTest::collide);
+    }
+
+    static void collide(ForwardWorld world) {
+        world.forward();
+        new DirectWriter(world, world.newProducer(Producer.Kind.JAVA).id).start();
+        world.requireWritten();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"REJECTED", "UNACKNOWLEDGED", "LOST_RESPONSE", "LATE"})
+    void noBatchOvertakesAFailedFirstBatch(WriteFault fault) {
+        ForwardWorld.simulate(world -> failFirstBatch(world, fault));
+    }
+
+    /** The partition has no state for the producer, so it would accept any sequence. */
+    static void failFirstBatch(ForwardWorld world, WriteFault fault) {
+        world.forward();
+        Producer producer = world.newProducer(Producer.Kind.JAVA);
+        producer.write(1);
+        world.flush();
+        producer.delayResponses(500);
+        world.failNextWrite(fault);
+        for (int i = 0; i < 5; i++) {
+            producer.write(0);
+            world.mirror.run(100);
+        }
+        world.requireWritten();
+        assertThat(producer.errors).isNotEmpty();
+    }
+
+    @Test
+    void aFailoverKeepsWritesThatWereNotMirroredYet() {
+        ForwardWorld.simulate(ForwardTest::failOverBeforeTheCopy);
+    }
+
+    static void failOverBeforeTheCopy(ForwardWorld world) {
+        world.forward();
+        Producer producer = world.newProducer(Producer.Kind.JAVA);
+        world.writeAndFlush();
+        world.source.intercept = (request, response) -> request instanceof FetchRequestData ? null : response;
+        producer.write(0);
+        world.mirror.run(1_000);
+        assertThat(world.log(0).end).isGreaterThan(world.mirror.log(TOPIC, 0).end());
+        world.source.stopAll();
+        ok(world.operator.stop(TOPIC));
+        world.requireWritten();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void withoutTheSourceWritesAreRetriedUntilTheFailover(boolean hangs) {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.applications.admin.createTopic("local", 1, 1, Map.of());
+            Producer producer = world.newProducer(Producer.Kind.JAVA);
+            world.writeAndFlush();
+            if (hangs) {
+                world.source.links().forEach(Network.Link::cut);
+            } else {
+                world.source.stopAll();
+            }
+            Write first = producer.write(0);
+            producer.start(1_000);
+            for (int offset = 0; offset < 8; offset++) {
+                long beforeMs = world.mirror.nowMs();
+                assertThat(world.applications.produce("local", 0)).isEqualTo(offset);
+                assertThat(world.mirror.nowMs() - beforeMs).isLessThan(500);
+                world.mirror.run(5_000);
+            }
+            assertThat(first.isAcknowledged()).isFalse();
+            assertThat(producer.errors).contains(Errors.NOT_ENOUGH_REPLICAS);
+            assertThat(codes(world.describe().notes())).contains(StatusCode.FORWARD_UNAVAILABLE);
+
+            ok(world.operator.stop(TOPIC));
+            world.requireWritten();
+        });
+    }
+
+    @Test
+    void aTransactionIsRefusedUntilTheDrain() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            assertRefused(world, Errors.INVALID_REQUEST, () -> world.applications.begin("tx", TOPIC, 0));
+            world.drain();
+            world.applications.end(world.applications.begin("tx", TOPIC, 0), true);
+        });
+    }
+
+    @Test
+    void theTopicIsReadOnlyWhileForwardingIsOff() {
+        ForwardWorld.simulate(world -> {
+            assertThat(codes(ok(world.operator.forward(TOPIC, Permit.DRY_RUN)))).contains(StatusCode.FORWARD_PLAN);
+            assertRefused(world, Errors.INVALID_REQUEST, () -> world.applications.produce(TOPIC, 0));
+            world.forward();
+            world.newProducer(Producer.Kind.JAVA);
+            world.writeAndFlush();
+            assertThat(refusal(world.operator.pause(TOPIC))).contains(StatusCode.TOPIC_FORWARDED);
+
+            assertThat(codes(ok(world.operator.forward(TOPIC, Permit.OFF)))).contains(StatusCode.FORWARD_OFF);
+            assertRefused(world, Errors.INVALID_REQUEST, () -> world.applications.produce(TOPIC, 0));
+            assertThat(world.operator.describe().forwards()).isEmpty();
+            world.source.produce(world.log(0));
+            world.mirror.awaitEqual();
+
+            world.forward();
+            world.requireWritten();
+        });
+    }
+
+    @Test
+    void theSourceMustGrantWrite() {
+        ForwardWorld.simulate(world -> {
+            world.target.deny(ResourceType.TOPIC, AclOperation.WRITE);
+            assertThat(refusal(world.operator.forward(TOPIC))).containsExactly(StatusCode.FORWARD_DENIED);
+            assertThat(world.stage()).isEqualTo(Stage.OFF);
+
+            world.target.allowAll();
+            world.forward();
+            world.target.deny(ResourceType.TOPIC, AclOperation.WRITE);
+            Producer producer = world.newProducer(Producer.Kind.JAVA);
+            Write write = producer.write(0);
+            world.mirror.run(2_000);
+            assertThat(write.isAcknowledged()).isFalse();
+            assertThat(producer.errors).containsExactly(Errors.NOT_ENOUGH_REPLICAS);
+            assertThat(codes(world.describe().notes())).contains(StatusCode.FORWARD_UNAVAILABLE);
+
+            world.target.allowAll();
+            world.requireWritten();
+        });
+    }
+
+    private static void assertRefused(ForwardWorld world, Errors error, Runnable write) {
+        long end = world.log(0).end;
+        assertThatThrownBy(write::run).isInstanceOfSatisfying(RequestFailed.class, e -> assertThat(e.error())
+                .isEqualTo(error));
+        assertThat(world.log(0).end).isEqualTo(end);
+    }
+}

@@ -1,0 +1,19 @@
+package io.kagami.sim.forward;
+
+/** What the forwarding swarm must reach, so that its invariants are not checked in vain. */
+enum Outcome {
+    COLLIDING_IDS,
+    LOST_RESPONSE,
+    LATE_WRITE,
+    DROPPED_APPEND,
+    /** A leader on Kagami was replaced while its process lived on. */
+    DEPOSED_LEADER,
+    KILL_DURING_SWITCH,
+    /** Forwarding was closed and then opened again. */
+    REOPENED,
+    /** A forwarded batch was sent again after the stop, and was recognized. */
+    DUPLICATE_ACROSS_STOP,
+    FAILED_DRAIN,
+    DRAIN,
+    FAILOVER
+}
