@@ -54,6 +54,19 @@ class BenchIT {
     }
 
     @Test
+    void forwardingAndItsDrainAreMeasured() throws Exception {
+        Options options = options("--rows", ForwardRow.NAME, "--broker-size", "16", "--paced", "1", "--runs", "1");
+        assertThat(Bench.run(options, Catalogue.choose(options))).isEmpty();
+
+        Results results = Results.open(dir.resolve("results.jsonl"));
+        assertThat(List.of(ForwardRow.RATIO, ForwardRow.GAP, Trio.NODE_RSS))
+                .allSatisfy(figure -> assertThat(results.spread(ForwardRow.NAME, Systems.KAGAMI, figure)
+                                .orElseThrow()
+                                .median())
+                        .isPositive());
+    }
+
+    @Test
     void aScriptedSourceIsMirroredAsARealOne() throws Exception {
         Options options = options("--record-size", "100");
         try (FakeSource source = FakeSource.start(100)) {

@@ -45,6 +45,7 @@ final class Catalogue {
         rows.add(new ClusterRow());
         rows.add(new ClusterCatchUpRow());
         rows.add(new ClusterResumeRow());
+        rows.add(new ForwardRow());
         rows.add(new StopRow(1_000, true));
         rows.add(new ClusterScaleRow(5_000));
         rows.add(new ClusterScaleRow(10_000));

@@ -118,6 +118,7 @@ final class Targets {
                 ClusterRow.NAME,
                 ClusterCatchUpRow.NAME,
                 ClusterResumeRow.NAME,
+                ForwardRow.NAME,
                 CLUSTER_HALF,
                 CLUSTER_MANY,
                 RECORD_FEW,
@@ -143,6 +144,7 @@ final class Targets {
         longCopies(all);
         longLinks(all);
         pushes(all);
+        forwarding(all);
         brokers(all);
         cluster(all);
         largeCluster(all);
@@ -245,6 +247,13 @@ final class Targets {
         for (PushRow row : PushRow.ALL) {
             all.add(plain(row.name() + " peak RSS", Side.AT_MOST, 384, 384, " MiB", row.name(), "peak RSS MiB"));
         }
+    }
+
+    private static void forwarding(List<Target> all) {
+        String row = ForwardRow.NAME;
+        all.add(plain(row + " MB/s against direct", Side.AT_LEAST, 0.5, 0.5, "x", row, ForwardRow.RATIO));
+        all.add(plain(row + " peak RSS of a node", Side.AT_MOST, 384, 384, " MiB", row, Trio.NODE_RSS));
+        all.add(plain(row + " longest gap in the drain", Side.AT_MOST, 5, 2, " s", row, ForwardRow.GAP));
     }
 
     private static void brokers(List<Target> all) {

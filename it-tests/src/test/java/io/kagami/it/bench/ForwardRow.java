@@ -1,0 +1,161 @@
+package io.kagami.it.bench;
+
+import io.kagami.it.support.Eventually;
+import io.kagami.it.support.Operator;
+import io.kagami.protocol.PrivateApi;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerConfig;
+
+/**
+ * One idempotent producer writes to the lab's source, directly and through three nodes that mirror the topic. Then the topic is drained under load.
+ * A forwarded write is acknowledged once it is mirrored, so the direct rate also counts the time until the mirror has caught up.
+ */
+record ForwardRow() implements Row {
+    static final String NAME = "forward";
+    static final String RATIO = "times direct";
+    static final String GAP = "longest gap in the drain s";
+    private static final String MIRROR = "bench";
+    private static final String TOPIC = "forwarded";
+    private static final int PARTITIONS = 100;
+    private static final long WARM_RECORDS = 256 * 1024;
+    private static final int DRAIN_RECORDS_PER_SECOND = 20_000;
+    private static final Duration PATIENCE = Duration.ofMinutes(5);
+    private static final Map<String, Object> PRODUCER = Map.of(
+            ProducerConfig.ENABLE_IDEMPOTENCE_CONFIG,
+            true,
+            ProducerConfig.BATCH_SIZE_CONFIG,
+            Pair.LARGE_BATCH,
+            ProducerConfig.LINGER_MS_CONFIG,
+            5);
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public List<String> systems() {
+        return List.of(Systems.KAGAMI);
+    }
+
+    @Override
+    public boolean ofTargets() {
+        return true;
+    }
+
+    @Override
+    public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
+        // An interrupted run may have left the topic.
+        deleteTopic(lab);
+        Payloads.create(lab.sourceBootstrap(), new NewTopic(TOPIC, Lab.onNodeOne(PARTITIONS)));
+        try (Trio cluster = Trio.start(system, lab);
+                HighWatermarks watermarks = HighWatermarks.connect(cluster.ports());
+                Operator operator = new Operator("127.0.0.1:" + cluster.ports().get(0));
+                var direct = Payloads.producer(lab.sourceBootstrap(), PRODUCER);
+                var forwarded = Payloads.producer(cluster.bootstrap(), PRODUCER)) {
+            Writes writes = new Writes(watermarks, lab.options());
+            operator.create(MIRROR, lab.sourceBootstrap());
+            operator.done(PrivateApi.START_MIRROR_TOPICS, MIRROR, TOPIC);
+            writes.warmUp(direct);
+            Eventually.succeeds(PATIENCE, () -> operator.done(PrivateApi.FORWARD_MIRROR_TOPICS, MIRROR, TOPIC));
+            writes.warmUp(forwarded);
+
+            operator.done(PrivateApi.FORWARD_MIRROR_TOPICS, MIRROR, TOPIC, "off");
+            operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, MIRROR, TOPIC);
+            double paused = writes.measure(direct, () -> operator.done(PrivateApi.RESUME_MIRROR_TOPICS, MIRROR, TOPIC))
+                    .acknowledged();
+            Rates mirroring = writes.measure(direct, () -> {});
+            Eventually.succeeds(PATIENCE, () -> operator.done(PrivateApi.FORWARD_MIRROR_TOPICS, MIRROR, TOPIC));
+            double rate = writes.measure(forwarded, () -> {}).mirrored();
+
+            Map<String, Double> figures = new LinkedHashMap<>();
+            figures.put("MB/s", rate);
+            figures.put("direct MB/s", mirroring.mirrored());
+            figures.put("direct, until acknowledged MB/s", mirroring.acknowledged());
+            figures.put("direct, mirror paused MB/s", paused);
+            figures.put(RATIO, rate / mirroring.mirrored());
+            figures.put("times direct, mirror paused", rate / paused);
+            Machine.settle();
+            try (AckGaps load = new AckGaps(
+                    forwarded,
+                    TOPIC,
+                    PARTITIONS,
+                    DRAIN_RECORDS_PER_SECOND,
+                    lab.options().recordBytes())) {
+                Wait.pass(Duration.ofSeconds(lab.options().pacedSeconds()));
+                figures.put("longest gap before the drain s", load.takeLongestSeconds());
+                long began = System.nanoTime();
+                operator.done(PrivateApi.STOP_MIRROR_TOPICS, MIRROR, TOPIC, "drain");
+                figures.put("drain s", Wait.secondsSince(began));
+                figures.put(GAP, load.takeLongestSeconds());
+            }
+            figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(cluster.pids()));
+            figures.put("smallest ISR", (double) cluster.smallestIsr(TOPIC));
+            return figures;
+        } finally {
+            deleteTopic(lab);
+        }
+    }
+
+    private static void deleteTopic(Lab lab) throws Exception {
+        Path data = lab.source().dataOf(1);
+        if (Files.exists(data.resolve(TOPIC + "-0"))) {
+            Payloads.delete(lab.sourceBootstrap(), TOPIC);
+            Wait.until(
+                    "the source has removed " + TOPIC,
+                    PATIENCE,
+                    Duration.ofMillis(20),
+                    () -> Directories.beginning(data, TOPIC + "-") == 0);
+        }
+    }
+
+    /** In MB/s: until the last acknowledgement, and until Kagami's high watermarks have passed the last record. */
+    private record Rates(double acknowledged, double mirrored) {}
+
+    private static final class Writes {
+        private final HighWatermarks watermarks;
+        private final Options options;
+        private long sent;
+
+        Writes(HighWatermarks watermarks, Options options) {
+            this.watermarks = watermarks;
+            this.options = options;
+        }
+
+        void warmUp(KafkaProducer<byte[], byte[]> producer) {
+            send(producer, Math.min(WARM_RECORDS, options.brokerRecords()));
+            awaitMirrored();
+        }
+
+        Rates measure(KafkaProducer<byte[], byte[]> producer, Runnable whenAcknowledged) throws Exception {
+            double megabytes = options.brokerRecords() * options.recordBytes() / 1e6;
+            Machine.settle();
+            long began = System.nanoTime();
+            send(producer, options.brokerRecords());
+            double acknowledged = megabytes / Wait.secondsSince(began);
+            whenAcknowledged.run();
+            awaitMirrored();
+            return new Rates(acknowledged, megabytes / Wait.secondsSince(began));
+        }
+
+        private void send(KafkaProducer<byte[], byte[]> producer, long records) {
+            Payloads.send(producer, TOPIC, PARTITIONS, records, options.recordBytes());
+            sent += records;
+        }
+
+        private void awaitMirrored() {
+            Wait.until(
+                    "the mirror has exactly " + sent + " records",
+                    PATIENCE,
+                    Duration.ofMillis(20),
+                    () -> watermarks.sum(List.of(TOPIC), PARTITIONS) == sent);
+        }
+    }
+}
