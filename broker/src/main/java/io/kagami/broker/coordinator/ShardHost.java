@@ -78,6 +78,15 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
         this.forwarded = forwarded;
         this.cluster = cluster;
         this.partitions = partitions;
+        // The load begins later, on the loop. By then a client may have created one of these topics again.
+        noteDeleted(partitions.image());
+    }
+
+    private void noteDeleted(ClusterImage image) {
+        image.retired().values().stream()
+                .map(RetiredTopic::name)
+                .filter(name -> !image.topics().containsKey(name))
+                .forEach(gone::add);
     }
 
     @Override
@@ -92,10 +101,7 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
         ClusterImage image = partitions.image();
         // A single node writes no commit stamps, so its load cannot recognize stale offsets.
         checkedIndex = image.brokers().singleNode() ? -1 : image.index();
-        image.retired().values().stream()
-                .map(RetiredTopic::name)
-                .filter(name -> !image.topics().containsKey(name))
-                .forEach(gone::add);
+        noteDeleted(image);
         return new ShardLoad(partition()::view, new ShardLoad.Reader() {
             @Override
             public boolean replay(RecordView at, BatchView batch) {

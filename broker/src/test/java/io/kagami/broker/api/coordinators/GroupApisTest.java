@@ -450,10 +450,10 @@ class GroupApisTest {
             world.deleteTopic(again.id());
         }
         // as after a crash: the topic is gone and its offsets are in the log
-        try (GroupWorld world = new GroupWorld(directory, 0)) {
-            // The shard loads in the background, and must see that the topic is gone.
-            assertThat(fetch(world, "g", "t")).isEqualTo(-1);
+        CompletableFuture<Void> loading = new CompletableFuture<>();
+        try (GroupWorld world = new GroupWorld(directory, 0, 0, loading)) {
             world.createTopic("t", 1);
+            loading.complete(null);
             assertThat(fetch(world, "g", "t")).isEqualTo(-1);
         }
     }

@@ -81,6 +81,12 @@ final class GroupWorld implements AutoCloseable {
     }
 
     GroupWorld(Path directory, int initialDelayMs, long stateBytesMax) {
+        this(directory, initialDelayMs, stateBytesMax, CompletableFuture.completedFuture(null));
+    }
+
+    /** @param loading no shard begins to load before it completes */
+    GroupWorld(Path directory, int initialDelayMs, long stateBytesMax, CompletableFuture<Void> loading) {
+        holdUp(loading);
         cluster = RaftCluster.start(directory.resolve("meta"), 1, null, InstantSource.system(), failure -> {
             throw new AssertionError(failure);
         });
