@@ -71,6 +71,15 @@ groups:
           summary: "The source of mirror {{ $labels.mirror }} has received {{ $value }} records since the drain, which are not mirrored."
           remedy: "Move the remaining producers to the destination. Find their topics with kagami mirrors describe -- {{ $labels.mirror }}"
 
+      - alert: KagamiForwardingUnavailable
+        expr: sum by (job, mirror) (kagami_mirror_forward_unavailable_partitions) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} cannot forward the writes to {{ $value }} partitions."
+          remedy: "Read the cause in kagami mirrors describe -- {{ $labels.mirror }}. Fix it, move the producers back to the source, or fail over if the source is lost."
+
       - alert: KagamiPushFailed
         expr: sum by (job, mirror) (kagami_mirror_push_partitions{state="FAILED"}) > 0
         labels:

@@ -11,6 +11,7 @@ tests:
       - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="MIRRORING"}', values: 1x22}
       - {series: 'kagami_mirror_partitions{job="kagami", mirror="m", state="FAILED"}', values: 0 0 1x20}
       - {series: 'kagami_mirror_caught_up_age_seconds{job="kagami", mirror="m"}', values: 0 0 121x20}
+      - {series: 'kagami_mirror_forward_unavailable_partitions{job="kagami", mirror="m"}', values: 0 0 1x20}
       - {series: 'kagami_mirror_push_partitions{job="kagami", mirror="m", state="FAILED"}', values: 0 0 1x20}
       - {series: 'kagami_mirror_push_caught_up_age_seconds{job="kagami", mirror="m"}', values: 0 0 121x20}
       - {series: 'kagami_mirror_stalled_partitions{job="kagami", mirror="m", reason="failed"}', values: 0 0 1x20}
@@ -43,6 +44,7 @@ tests:
         eval_time: 3m
         exp_samples:
           - {labels: '{alertname="KagamiSourceDown"}', value: 1}
+          - {labels: '{alertname="KagamiForwardingUnavailable"}', value: 1}
           - {labels: '{alertname="KagamiNodeDown"}', value: 1}
           - {labels: '{alertname="KagamiNoController"}', value: 1}
           - {labels: '{alertname="KagamiPartitionsOffline"}', value: 1}
