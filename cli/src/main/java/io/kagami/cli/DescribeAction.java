@@ -9,6 +9,7 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.PushState;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -77,7 +78,7 @@ final class DescribeAction extends MirrorAction {
                 screen.err().println("No mirrors at " + wire.address() + ".");
             } else {
                 printTopics(mirrors, shown);
-                mirrors.forEach(this::printRemarks);
+                mirrors.forEach(each -> printRemarks(each, shown));
             }
         }
         return Shell.DONE;
@@ -102,17 +103,21 @@ final class DescribeAction extends MirrorAction {
         if (rows.isEmpty() && pushes.isEmpty()) {
             screen.err().println(failed ? noneFailed(MirrorRows.only(mirrors, shown, false)) : noTopics());
         } else if (failed || byPartition || !screen.live()) {
-            print(Table.stack(
-                    failed ? MirrorRows.failed(rows) : MirrorRows.describe(rows),
-                    failed ? pushes.failures() : pushes.offsets()));
+            print(
+                    failed
+                            ? Table.stack(MirrorRows.failed(rows), pushes.failures())
+                            : Table.stack(
+                                    MirrorRows.describe(rows), pushes.offsets(), new ForwardRows(selected).table()));
         } else {
             int rowsEach = (screen.size().get().rows() - RESERVED_ROWS) / selected.size();
             selected.forEach(each -> print(new MirrorSummary(each).lines(screen, rowsEach)));
         }
     }
 
-    private void printRemarks(MirrorDescription described) {
-        for (String remark : MirrorRows.remarks(described)) {
+    private void printRemarks(MirrorDescription described, Predicate<String> shown) {
+        List<String> remarks = new ArrayList<>(MirrorRows.remarks(described));
+        remarks.addAll(new ForwardRows(MirrorRows.only(List.of(described), shown, failed)).remarks());
+        for (String remark : remarks) {
             screen.err().println("Mirror " + described.mirror() + ": " + Printable.text(remark));
         }
     }

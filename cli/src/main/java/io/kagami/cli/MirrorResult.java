@@ -9,6 +9,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
@@ -30,7 +31,7 @@ import java.util.stream.Stream;
  *
  * @param wholeMirror the command is about the mirror itself, not about topics
  * @param everyTopic print a line for each topic instead of a summary
- * @param plan the causes are those of a push or handover
+ * @param plan the causes are those of a push, a handover or forwarding
  */
 record MirrorResult(
         Screen screen,
@@ -127,7 +128,7 @@ record MirrorResult(
 
     /** Replaces the notes of a failover when there are too many, because the first few could omit the largest loss. */
     private Optional<List<String>> losses(List<TopicResult> done) {
-        if (everyTopic || plan || done.stream().anyMatch(topic -> topic.loss() == null)) {
+        if (everyTopic || plan || done.stream().anyMatch(topic -> topic.loss() == null || printsByCode(topic))) {
             return Optional.empty();
         }
         TopicNotes notes = new TopicNotes();
@@ -164,11 +165,15 @@ record MirrorResult(
                     .toList();
         }
         TopicNotes notes = new TopicNotes();
-        Map<Boolean, List<TopicResult>> planned = topics.collect(
-                Collectors.partitioningBy(topic -> plan && !topic.causes().isEmpty()));
+        Map<Boolean, List<TopicResult>> planned = topics.collect(Collectors.partitioningBy(this::printsByCode));
         planned.get(false).forEach(topic -> texts.apply(topic).forEach(text -> notes.add(topic.topic(), text)));
         return Stream.concat(PlanLines.of(planned.get(true), prefix).stream(), notes.lines(prefix).stream())
                 .toList();
+    }
+
+    /** The applications that keep a drain waiting must not be hidden among the notes of other topics. */
+    private boolean printsByCode(TopicResult topic) {
+        return topic.causes().stream().anyMatch(cause -> plan || ForwardedTopic.isUnmoved(cause));
     }
 
     private String sentence(String verb, List<TopicResult> done) {

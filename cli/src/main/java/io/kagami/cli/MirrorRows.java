@@ -62,7 +62,11 @@ final class MirrorRows {
                                 select(mirror.topics(), wanted, failedOnly),
                                 mirror.syncs(),
                                 null)
-                        .withPushes(select(mirror.pushes(), wanted, failedOnly)))
+                        .withPushes(select(mirror.pushes(), wanted, failedOnly))
+                        .withForwards(mirror.forwards().stream()
+                                .filter(topic -> wanted.test(topic.topic()))
+                                .filter(topic -> !failedOnly || !topic.faults().isEmpty())
+                                .toList()))
                 .toList();
     }
 
@@ -189,6 +193,7 @@ final class MirrorRows {
                             .map(MirrorRows::json)
                             .toList());
             map.put("pushes", new PushRows(List.of(mirror)).json());
+            map.put("forwards", new ForwardRows(List.of(mirror)).json());
             map.put("syncs", mirror.syncs().stream().map(MirrorRows::json).toList());
             Map<String, Object> losses = new LinkedHashMap<>();
             mirror.losses().forEach(loss -> losses.put(loss.kind(), loss.entries()));

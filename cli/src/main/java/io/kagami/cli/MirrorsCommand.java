@@ -37,6 +37,7 @@ final class MirrorsCommand implements Callable<Integer> {
         ACTIONS.put("describe", DescribeAction::new);
         ACTIONS.put("check", CheckAction::new);
         ACTIONS.put("verify", VerifyAction::new);
+        ACTIONS.put("forward", ForwardAction::new);
         ACTIONS.put("drain", DrainAction::new);
         ACTIONS.put("failover", FailoverAction::new);
         ACTIONS.put("receipt", ReceiptAction::new);

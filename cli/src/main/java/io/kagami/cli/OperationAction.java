@@ -2,44 +2,19 @@ package io.kagami.cli;
 
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
-import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.PrivateApi;
-import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
-import java.util.stream.Stream;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Option;
 
-/** A subcommand that the broker runs as an operation. Its dry run is the preview of the confirmation. */
-abstract class OperationAction extends TopicsAction {
-    /** Enough for a dry run that waits in vain for the source. */
-    private static final Duration FAILOVER_PREVIEW_TIME = Duration.ofSeconds(10);
-
-    @Option(names = "--dry-run", description = "Preview the result and change nothing.")
-    boolean dryRun;
-
-    @Mixin
-    private Confirmation confirmation;
-
+/** A subcommand that the broker runs as an operation. */
+abstract class OperationAction extends PreviewedAction {
     OperationAction(Screen screen, Clusters clusters, PrivateApi api, String verb) {
         super(screen, clusters, api, verb);
     }
 
-    /** What the operator must agree to; empty if the command is harmless. */
-    abstract Optional<String> consequence();
-
-    String question() {
-        return "Proceed with the " + spec.name() + "?";
-    }
-
-    MirrorResult result() {
-        return MirrorResult.ofTopics(this, mirror, dryRun);
-    }
-
+    @Override
     MirrorTopicsRequest request(List<String> options) {
         return new MirrorTopicsRequest(
                 mirror, selection.topics(), selection.exclude(), options, MirrorOperation.newId(), null, null);
@@ -51,40 +26,10 @@ abstract class OperationAction extends TopicsAction {
     }
 
     @Override
-    int run() {
-        selection.requireTopics();
-        MirrorResult result = result();
-        if (!dryRun && consequence().isPresent() && confirmation.isNeeded(this)) {
-            MirrorTopicsRequest trial = request(dryRunOptions());
-            Optional<MirrorResponse> preview = Confirmation.preview(
-                    this,
-                    failsOver() ? FAILOVER_PREVIEW_TIME : Confirmation.PREVIEW_TIME,
-                    wire -> wire.mirrors(api, trial, MirrorResponse.class));
-            if (preview.filter(this::isFutile).isPresent()) {
-                return result.print(preview.get(), verb());
-            }
-            preview.ifPresent(result::printPreview);
-            Confirmation.ask(screen, consequence().get(), question());
-        }
-        MirrorTopicsRequest request = request(dryRun ? dryRunOptions() : options());
+    MirrorResponse send(MirrorTopicsRequest request) {
         try (Wire wire = connect(OperationWait.REQUEST_TIMEOUT)) {
-            OperationWait wait = new OperationWait(mirror, request.operationId(), this::connect, openView());
-            return result.print(wait.run(wire, api, request, screen.err()), verb());
+            return new OperationWait(mirror, request.operationId(), this::connect, openView())
+                    .run(wire, api, request, screen.err());
         }
-    }
-
-    private List<String> dryRunOptions() {
-        return Stream.concat(options().stream(), Stream.of("dry-run")).toList();
-    }
-
-    private boolean failsOver() {
-        return api == PrivateApi.STOP_MIRROR_TOPICS;
-    }
-
-    /** Whether there is nothing to confirm. On a damaged cluster, a failover may succeed although its dry run has failed. */
-    private boolean isFutile(MirrorResponse preview) {
-        return failsOver()
-                ? preview.errorCode() == MirrorError.UNKNOWN_CLUSTER_MIRROR.code()
-                : preview.topics().stream().allMatch(topic -> topic.errorCode() != 0);
     }
 }

@@ -58,13 +58,11 @@ final class OperationView {
         List<String> lines =
                 new ArrayList<>(List.of(label + " " + Bar.of(fraction, BAR_COLUMNS, screen.unicode()) + "  " + count));
         if (operation.waitingFor() != null) {
-            if (operation.kind() != MirrorOperation.Kind.DRAIN) {
-                lines.addAll(TextFit.wrap(
-                        "Waiting: " + Printable.text(operation.waitingFor().text()),
-                        screen.size().get().panelColumns(),
-                        REASON_LINES_MAX,
-                        screen.unicode()));
-            }
+            lines.addAll(TextFit.wrap(
+                    "Waiting: " + Printable.text(operation.waitingFor().text()),
+                    screen.size().get().panelColumns(),
+                    REASON_LINES_MAX,
+                    screen.unicode()));
             lines.addAll(lag.lines(wire, lines.size()));
         }
         draw(lines);

@@ -66,6 +66,8 @@ class ConfirmationTest {
                 "push m --topics t",
                 "push m --topics t --off",
                 "handover m --topics t",
+                "forward m --topics t",
+                "forward m --topics t --off",
                 "delete m",
                 "start m --topics t --truncate-local",
                 "start m --topics t --recopy",

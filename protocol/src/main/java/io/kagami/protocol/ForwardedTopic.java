@@ -1,7 +1,10 @@
 package io.kagami.protocol;
 
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A topic whose writes are forwarded, and who still uses it on the source. The counts cover the last 30 to 60 seconds, and the lists are abridged.
@@ -20,4 +23,57 @@ public record ForwardedTopic(
         List<Long> directProducers,
         List<Long> transactionalProducers,
         List<String> sourceGroups,
-        List<Notice> notes) {}
+        List<Notice> notes) {
+
+    /** Whether the note names applications that still use the source. That is normal in a migration; any other note is a fault. */
+    public static boolean isUnmoved(Notice note) {
+        return note.is(StatusCode.DIRECT_WRITERS)
+                || note.is(StatusCode.TRANSACTIONAL_WRITERS)
+                || note.is(StatusCode.GROUPS_ON_SOURCE);
+    }
+
+    /** The topics with faults come first, then those that applications still use on the source. */
+    public static Comparator<ForwardedTopic> worstFirst() {
+        return Comparator.comparing((ForwardedTopic each) -> !each.has(StatusCode.FORWARD_UNAVAILABLE))
+                .thenComparing(each -> each.faults().isEmpty())
+                .thenComparing(each -> each.notes.isEmpty())
+                .thenComparing(ForwardedTopic::topic);
+    }
+
+    public List<Notice> faults() {
+        return notes.stream().filter(note -> !isUnmoved(note)).toList();
+    }
+
+    public boolean has(StatusCode code) {
+        return notes.stream().anyMatch(note -> note.is(code));
+    }
+
+    public String shownState() {
+        return has(StatusCode.FORWARD_UNAVAILABLE)
+                ? "UNAVAILABLE"
+                : has(StatusCode.FORWARD_UNKNOWN) ? "UNKNOWN" : state;
+    }
+
+    /** Writers are seen in the mirrored records, so they are not known while a partition is behind or without a source. */
+    public boolean writersKnown() {
+        return !has(StatusCode.FORWARD_UNKNOWN) && !has(StatusCode.FORWARD_UNAVAILABLE);
+    }
+
+    public boolean groupsKnown() {
+        return !has(StatusCode.SOURCE_GROUPS_UNKNOWN);
+    }
+
+    /** Rounded up, so that 0 means no direct record; -1 if unknown. */
+    public long directPercent() {
+        return writersKnown()
+                ? (long) Math.ceil(100.0 * directRecords / Math.max(1, directRecords + forwardedRecords))
+                : -1;
+    }
+
+    /** Whether no application uses the topic on the source; empty if a fault could hide one. */
+    public Optional<Boolean> moved() {
+        return notes.isEmpty() || notes.stream().anyMatch(ForwardedTopic::isUnmoved)
+                ? Optional.of(notes.isEmpty())
+                : Optional.empty();
+    }
+}

@@ -1,6 +1,7 @@
 package io.kagami.broker.status;
 
 import io.kagami.protocol.status.FailoverLoss;
+import java.util.List;
 import java.util.Locale;
 import java.util.function.LongFunction;
 
@@ -56,5 +57,18 @@ final class Figures {
             return lag(records, Figures::count);
         }
         return lag(new Lag(loss.records(), 1, loss.exact() ? 0 : 1), Figures::count);
+    }
+
+    static String producers(List<Long> ids, boolean known) {
+        return names(
+                ids.stream().map(id -> id < 0 ? "without ID" : id.toString()).toList(), known);
+    }
+
+    /** @param known whether an empty list means that there are none */
+    static String names(List<String> names, boolean known) {
+        if (names.isEmpty()) {
+            return known ? NOT_APPLICABLE : UNKNOWN;
+        }
+        return String.join(", ", names);
     }
 }

@@ -1,5 +1,6 @@
 package io.kagami.broker.status;
 
+import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
@@ -27,6 +28,7 @@ import java.util.stream.Stream;
  * @param differences between source and destination; many are intended, so they do not affect the verdict
  * @param topics worst first; null if the mirror could not be described
  * @param pushes the pushed topics, worst first
+ * @param forwards the forwarded topics, worst first
  * @param loss of the topics that have not failed over
  * @param contactAgoMs since the source last reported an end offset, or -1
  * @param failedOver whether every topic has and none is pushed, so that the source is no longer needed
@@ -42,6 +44,7 @@ record MirrorStatus(
         Lag millis,
         List<TopicStatus> topics,
         List<TopicStatus> pushes,
+        List<ForwardedTopic> forwards,
         List<Failure> failures,
         List<MirrorSync> syncs,
         List<LossSummary> losses,
@@ -71,6 +74,7 @@ record MirrorStatus(
                 List.of(),
                 List.of(),
                 List.of(),
+                List.of(),
                 FailoverLoss.UNKNOWN,
                 -1,
                 false);
@@ -89,6 +93,8 @@ record MirrorStatus(
                 .map(topic -> TopicStatus.of(topic, FailoverLoss.UNKNOWN))
                 .sorted(TopicStatus.WORST_FIRST)
                 .toList();
+        List<ForwardedTopic> forwards =
+                mirror.forwards().stream().sorted(ForwardedTopic.worstFirst()).toList();
         boolean failedOver =
                 pushes.isEmpty() && !topics.isEmpty() && topics.stream().allMatch(TopicStatus::hasFailedOver);
         List<String> notes = notes(mirror, outdated, failedOver);
@@ -98,7 +104,7 @@ record MirrorStatus(
                 mirror.mirror(),
                 mirror.sourceBootstrapServers(),
                 outdated == null
-                        ? verdict(topics, pushes, source, records, notes)
+                        ? verdict(topics, pushes, forwards, source, records, notes)
                         : new Label("Outdated", Severity.WARNING),
                 source,
                 notes,
@@ -107,6 +113,7 @@ record MirrorStatus(
                 Lag.millis(partitions),
                 topics,
                 pushes,
+                forwards,
                 failures(mirror),
                 mirror.syncs().stream()
                         .map(sync -> source.severity() == Severity.ERROR ? withoutSource(sync) : sync)
@@ -158,7 +165,12 @@ record MirrorStatus(
     }
 
     private static Label verdict(
-            List<TopicStatus> topics, List<TopicStatus> pushes, Label source, Lag records, List<String> notes) {
+            List<TopicStatus> topics,
+            List<TopicStatus> pushes,
+            List<ForwardedTopic> forwards,
+            Label source,
+            Lag records,
+            List<String> notes) {
         Severity worst = Stream.concat(topics.stream(), pushes.stream())
                 .map(TopicStatus::severity)
                 .min(Comparator.naturalOrder())
@@ -171,6 +183,9 @@ record MirrorStatus(
         }
         if (source.severity() == Severity.ERROR) {
             return new Label("Source unavailable", Severity.ERROR);
+        }
+        if (forwards.stream().anyMatch(topic -> topic.has(StatusCode.FORWARD_UNAVAILABLE))) {
+            return new Label("Forwarding unavailable", Severity.ERROR);
         }
         if (topics.isEmpty() && pushes.isEmpty()) {
             return new Label("No topics", Severity.INACTIVE);
@@ -206,6 +221,7 @@ record MirrorStatus(
             }
         }
         notes.addAll(pushNotes(mirror));
+        notes.addAll(forwardNotes(mirror));
         String losses = mirror.losses().stream()
                 .filter(loss -> loss.unacknowledged() > 0)
                 .map(loss -> loss.unacknowledged() + " " + loss.kind())
@@ -228,6 +244,17 @@ record MirrorStatus(
                                 note.code(),
                                 code -> "Push of " + topic.topic() + "-" + partition.partition() + ": " + note.text()));
             }
+        }
+        return byCode.values();
+    }
+
+    /** One example for each fault. Applications that have not moved are shown in the table only. */
+    private static Collection<String> forwardNotes(MirrorDescription mirror) {
+        Map<String, String> byCode = new TreeMap<>();
+        for (ForwardedTopic topic : mirror.forwards()) {
+            topic.faults()
+                    .forEach(note -> byCode.computeIfAbsent(
+                            note.code(), code -> "Forwarding of " + topic.topic() + ": " + note.text()));
         }
         return byCode.values();
     }

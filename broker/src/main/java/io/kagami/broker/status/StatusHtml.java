@@ -3,10 +3,12 @@ package io.kagami.broker.status;
 import io.kagami.broker.metrics.HttpReply;
 import io.kagami.broker.status.MirrorStatus.Failure;
 import io.kagami.broker.status.MirrorStatus.Label;
+import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
+import io.kagami.protocol.status.StatusCode;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.io.InputStream;
@@ -24,6 +26,7 @@ import java.util.Map;
 final class StatusHtml {
     static final int TOPICS_MAX = 2_000;
     static final int FAILURES_MAX = 100;
+    static final int FORWARDS_MAX = 200;
     static final int NOTES_MAX = 10;
 
     private static final String STYLE = resource("status.css");
@@ -127,6 +130,9 @@ final class StatusHtml {
         notes(Severity.INACTIVE, mirror.differences());
         if (!mirror.failures().isEmpty()) {
             failures(mirror);
+        }
+        if (!mirror.forwards().isEmpty()) {
+            forwards(mirror);
         }
         if (!mirror.pushes().isEmpty()) {
             topics(mirror, "Pushed topics", "pushes", mirror.pushes());
@@ -256,6 +262,33 @@ final class StatusHtml {
                     Figures.timeBehind(topic.millis(), topic.loss()));
         }
         endTable(topics.size() - TOPICS_MAX, CommandText.of("kagami mirrors describe {mirror}", mirror.name()));
+    }
+
+    private void forwards(MirrorStatus mirror) {
+        List<ForwardedTopic> topics = mirror.forwards();
+        html.add(
+                """
+                <h3>Forwarded topics, worst first</h3><div class="scroll" id="forwards-{}" tabindex="0"><table class="forwards">
+                <thead><tr><th>Topic</th><th>State</th><th>Direct records</th><th>Direct producer IDs</th><th>Transactional producer IDs</th><th>Groups on the source</th></tr></thead><tbody>
+                """,
+                mirror.name());
+        for (ForwardedTopic topic : topics.subList(0, Math.min(topics.size(), FORWARDS_MAX))) {
+            html.add("<tr data-topic=\"{}\"><td>{}</td><td>", topic.topic(), topic.topic());
+            Severity severity = topic.faults().isEmpty() ? Severity.OK : Severity.WARNING;
+            badge(new Label(topic.shownState(), topic.has(StatusCode.FORWARD_UNAVAILABLE) ? Severity.ERROR : severity));
+            html.add(
+                    "</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>\n",
+                    topic.writersKnown()
+                            ? topic.directPercent() + "% of "
+                                    + Figures.count(topic.directRecords() + topic.forwardedRecords())
+                            : Figures.UNKNOWN,
+                    Figures.producers(topic.directProducers(), topic.writersKnown()),
+                    Figures.producers(topic.transactionalProducers(), topic.writersKnown()),
+                    Figures.names(topic.sourceGroups(), topic.groupsKnown()));
+        }
+        endTable(
+                topics.size() - FORWARDS_MAX,
+                CommandText.of("kagami mirrors describe {mirror} --by-partition", mirror.name()));
     }
 
     private void endTable(int omitted, String command) {

@@ -1,5 +1,6 @@
 package io.kagami.broker.status;
 
+import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
@@ -78,5 +79,9 @@ final class Described {
                 null,
                 error,
                 List.of());
+    }
+
+    static ForwardedTopic forwarded(String name, Notice... notes) {
+        return new ForwardedTopic(name, "FORWARDING", 0, 0, List.of(), List.of(), List.of(), List.of(notes));
     }
 }

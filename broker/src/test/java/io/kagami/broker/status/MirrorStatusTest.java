@@ -105,4 +105,16 @@ class MirrorStatusTest {
         assertThat(status.failures()).extracting(MirrorStatus.Failure::error).containsExactly(error);
         assertThat(status.losses()).isEmpty();
     }
+
+    @Test
+    void onlyFaultsOfForwardingAffectTheVerdict() {
+        assertThat(Stream.of(
+                                StatusCode.GROUPS_ON_SOURCE.of("g"),
+                                StatusCode.SOURCE_GROUPS_UNKNOWN.of("timeout"),
+                                StatusCode.FORWARD_UNAVAILABLE.of("behind"))
+                        .map(note -> Described.mirror(Described.CONNECTED, Described.topic("a", "MIRRORING:0"))
+                                .withForwards(List.of(Described.forwarded("a", note))))
+                        .map(mirror -> MirrorStatus.of(mirror, null).verdict().severity()))
+                .containsExactly(Severity.OK, Severity.WARNING, Severity.ERROR);
+    }
 }

@@ -9,6 +9,7 @@ import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.metrics.HttpReply;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.status.TotalLag;
+import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.status.Notice;
@@ -257,5 +258,25 @@ class StatusPageTest {
                 .containsSubsequence(
                         Remedy.RECREATE_TARGET.command("prod", "b"), "id=\"pushes-prod\"", ESCAPED, "PUSHING", "1,234")
                 .doesNotContain(MARKUP, "id=\"topics-prod\"");
+    }
+
+    @Test
+    void forwardedTopicsNameWhoHasNotMoved() {
+        description = CompletableFuture.completedFuture(mirror(Described.CONNECTED)
+                .withForwards(List.of(
+                        Described.forwarded("a"),
+                        new ForwardedTopic(
+                                "b",
+                                "FORWARDING",
+                                9_999,
+                                1,
+                                List.of(4711L),
+                                List.of(4712L),
+                                List.of(MARKUP),
+                                List.of(StatusCode.GROUPS_ON_SOURCE.of(MARKUP))))));
+
+        assertThat(fresh())
+                .containsSubsequence("id=\"forwards-prod\"", "<td>b<", ">1%", "4711", "4712", ESCAPED, "<td>a<", ">0%")
+                .doesNotContain(MARKUP);
     }
 }

@@ -1,8 +1,10 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -215,7 +217,20 @@ public final class MirrorProgress {
                 Numbers.bytes(bytes()),
                 mirrors.stream().allMatch(mirror -> mirror.pushes().isEmpty()) ? "mirrored" : "copied",
                 stopped ? NOT_APPLICABLE : Numbers.rate(rate()),
-                mention(FAILED) + mention(UNKNOWN));
+                mention(FAILED) + mention(UNKNOWN) + forwarding());
+    }
+
+    private String forwarding() {
+        List<ForwardedTopic> all =
+                mirrors.stream().flatMap(mirror -> mirror.forwards().stream()).toList();
+        long moved = all.stream().filter(topic -> topic.moved().orElse(false)).count();
+        long unavailable = all.stream()
+                .filter(topic -> topic.has(StatusCode.FORWARD_UNAVAILABLE))
+                .count();
+        return all.isEmpty()
+                ? ""
+                : ", " + moved + " of " + Numbers.of(all.size(), "forwarded topic") + " moved"
+                        + (unavailable == 0 ? "" : ", " + unavailable + " UNAVAILABLE");
     }
 
     private String mention(String state) {

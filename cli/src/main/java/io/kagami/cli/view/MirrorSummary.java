@@ -1,5 +1,6 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
@@ -13,6 +14,7 @@ import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -141,15 +143,26 @@ public final class MirrorSummary {
         if (topics.isEmpty()) {
             return lines;
         }
-        int shown = Math.max(TOPIC_ROWS_MIN, rows - lines.size() - 2);
-        int narrowest = topicRows(screen, shown, NAME_COLUMNS_MIN).stream()
+        int tables = mirror.forwards().isEmpty() ? 1 : 2;
+        int shown = Math.max(TOPIC_ROWS_MIN, (rows - lines.size()) / tables - 2);
+        lines.addAll(fitted(screen, topics.size() - shown, columns -> topicRows(screen, shown, columns)));
+        if (!mirror.forwards().isEmpty()) {
+            lines.addAll(
+                    fitted(screen, mirror.forwards().size() - shown, columns -> forwardRows(screen, shown, columns)));
+        }
+        return lines;
+    }
+
+    /** @param table its lines, for a width of the names */
+    private static List<String> fitted(Screen screen, int omitted, IntFunction<List<String>> table) {
+        int narrowest = table.apply(NAME_COLUMNS_MIN).stream()
                 .mapToInt(String::length)
                 .max()
                 .orElseThrow();
         int spare = Math.max(0, screen.size().get().panelColumns() - narrowest);
-        lines.addAll(topicRows(screen, shown, NAME_COLUMNS_MIN + spare));
-        if (topics.size() > shown) {
-            lines.add("... and " + Numbers.of(topics.size() - shown, "more topic") + "; --by-partition lists all");
+        List<String> lines = new ArrayList<>(table.apply(NAME_COLUMNS_MIN + spare));
+        if (omitted > 0) {
+            lines.add("... and " + Numbers.of(omitted, "more topic") + "; --by-partition lists all");
         }
         lines.add("");
         return lines;
@@ -164,6 +177,19 @@ public final class MirrorSummary {
                         topic.partitions(),
                         topic.state(),
                         topic.state().equals(STOPPED) ? "-" : lag(topic.lag(), topic.lagMs())));
+        return table.lines();
+    }
+
+    private List<String> forwardRows(Screen screen, int shown, int nameColumns) {
+        Table table = new Table("FORWARDED-TOPIC", "STATE", "DIRECT-SHARE", "MOVED");
+        mirror.forwards().stream()
+                .sorted(ForwardedTopic.worstFirst())
+                .limit(shown)
+                .forEach(topic -> table.row(
+                        TextFit.abbreviate(topic.topic(), nameColumns, screen.unicode()),
+                        topic.shownState(),
+                        ForwardCells.directShare(topic),
+                        ForwardCells.moved(topic)));
         return table.lines();
     }
 }

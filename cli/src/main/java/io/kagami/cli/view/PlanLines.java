@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The notices of a push or handover, one per line. Each code has its own limit, so that thousands of backlogs cannot hide one deletion. */
+/** The notices of topics, one per line. Each code has its own limit, so that thousands of backlogs cannot hide one deletion. */
 public final class PlanLines {
     private static final int LINES_PER_CODE = 5;
 

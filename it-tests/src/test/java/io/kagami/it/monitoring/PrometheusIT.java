@@ -85,6 +85,7 @@ class PrometheusIT {
         Fill.create(cluster.bootstrap(), List.of(new NewTopic("pushed", 1, (short) 3)));
         Fill.one(cluster.bootstrap(), "pushed");
         cluster.command(2, PrivateApi.PUSH_MIRROR_TOPICS, "m", "pushed");
+        Eventually.succeeds(SOON, () -> cluster.command(2, PrivateApi.FORWARD_MIRROR_TOPICS, "m", "orders"));
         commitOnEveryNode();
         cluster.nodes().awaitInSync();
         prometheus = started(new PrometheusProcess(
@@ -240,6 +241,7 @@ class PrometheusIT {
         assertThat(prometheus.alerts("firing")).noneMatch(alert -> alert.startsWith(SOURCE_DOWN));
         source.kill(1);
         awaitFiring(SOURCE_DOWN);
+        awaitFiring("KagamiForwardingUnavailable");
     }
 
     /** By now, most counters that appear with their first event exist. */

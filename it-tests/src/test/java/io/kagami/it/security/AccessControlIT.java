@@ -109,6 +109,10 @@ class AccessControlIT {
                     .as("a plan with stored configs")
                     .isEqualTo(!operation.equals("ALTER"));
         }
+        assertThat(kagami.audit("mirror.forward").stream()
+                        .anyMatch(line -> line.contains("\"User:" + operation + "\"")))
+                .as("an allowed forward is audited")
+                .isEqualTo(operation.equals("ALTER"));
     }
 
     private static boolean isDenied(Operator user, PrivateApi api, String mirror) {

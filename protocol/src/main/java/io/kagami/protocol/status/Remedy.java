@@ -83,7 +83,7 @@ public enum Remedy {
     FORCE("Use --force to fail over anyway"),
     REPEAT("Repeat the command if it should still apply"),
     DRAIN_AGAIN(
-            "Stop the producers on the source or fix the cause, then drain again, if necessary with a longer --timeout"),
+            "Stop the producers that connect to the source or fix the cause, then drain again, if necessary with a longer --timeout"),
     RESUME_OR_STOP("Resume it first, or use kagami mirrors failover, which does not wait"),
     RECOVER_OR_STOP("Recover it first, or use kagami mirrors failover, which does not wait"),
     RECOPY_TOPIC("To copy it again, run `kagami mirrors recover {mirror} --topics {topic} --recopy`"),

@@ -250,6 +250,17 @@ class MirrorHandlerTest {
     }
 
     @Test
+    void aForwardNeedsTopicsAndOnlyItsOwnOptions() {
+        MirrorResponse forced = (MirrorResponse) ask(
+                PrivateApi.FORWARD_MIRROR_TOPICS,
+                new MirrorTopicsRequest("m", List.of("t"), List.of(), List.of("force")));
+
+        assertThat(List.of(forced, topics(PrivateApi.FORWARD_MIRROR_TOPICS)))
+                .extracting(MirrorResponse::errorCode)
+                .containsOnly(Errors.INVALID_REQUEST.code());
+    }
+
+    @Test
     void refusalsAndAnUnreachableSourceAreAnswers() {
         assertThat(topics(PrivateApi.START_MIRROR_TOPICS).errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
         assertThat(topics(PrivateApi.RESUME_MIRROR_TOPICS, "t").errorMessage()).isEqualTo("bad pattern");
