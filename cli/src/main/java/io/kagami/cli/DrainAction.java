@@ -17,7 +17,8 @@ import picocli.CommandLine.Option;
         customSynopsis = "kagami mirrors drain NAME --topics TOPICS [OPTIONS]",
         description = {
             "Wait for lag 0, then fail over without loss.",
-            "First stop the clients that still use the source, or move them with 'kagami mirrors forward'. The drain waits for 5 s without direct writes to the source, and syncs group offsets and configs. A pause cancels it, except on forwarded topics."
+            "First stop the clients that still use the source, or move them with 'kagami mirrors forward'. "
+                    + "The drain waits for 5 s without direct writes to the source, and syncs group offsets and configs. To cancel it, pause the topics."
         },
         footer = {"  kagami mirrors drain prod --topics orders --timeout 5m"})
 final class DrainAction extends OperationAction {
@@ -64,10 +65,9 @@ final class DrainAction extends OperationAction {
     @Override
     OperationView openView() {
         if (!dryRun) {
-            screen.fit(
-                            "Waiting for lag 0 and 5 s without direct writes to the source; the timeout is "
-                                    + timeout().toSeconds()
-                                    + " s. Ctrl-C does not cancel the drain; 'kagami mirrors pause' does, except on forwarded topics.")
+            screen.fit("Waiting for lag 0 and 5 s without direct writes to the source; the timeout is "
+                            + timeout().toSeconds()
+                            + " s. Ctrl-C does not cancel the drain; 'kagami mirrors pause' does.")
                     .forEach(screen.err()::println);
         }
         return new OperationView(screen, json, mirror, screen.live() && !json ? selection.filter() : topic -> true);

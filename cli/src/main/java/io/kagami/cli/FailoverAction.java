@@ -37,6 +37,7 @@ final class FailoverAction extends OperationAction {
     @Override
     Optional<String> consequence() {
         return Optional.of(
-                "Mirroring stops and the topics become writable. Records that are not mirrored yet will be missing on the destination. If a topic is forwarded, its producers on Kagami keep running, and their records no longer reach the source.");
+                "Mirroring stops and the topics become writable. Records that are not mirrored yet will be missing on the destination. "
+                        + "If a topic is forwarded, its producers on Kagami keep running, and their records no longer reach the source.");
     }
 }

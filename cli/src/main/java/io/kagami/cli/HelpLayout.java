@@ -35,10 +35,7 @@ final class HelpLayout {
         // The pages of mirrors fit a terminal of 80x24.
         if (command.getCommand() instanceof MirrorsCommand) {
             usage.sectionMap().remove(UsageMessageSpec.SECTION_KEY_DESCRIPTION);
-            usage.commandListHeading("")
-                    .footerHeading("Examples:%n")
-                    .sectionMap()
-                    .remove(SECTION_KEY_OPTION_LIST);
+            usage.commandListHeading("").footerHeading("Examples:").sectionMap().remove(SECTION_KEY_OPTION_LIST);
         } else if (command.getCommand() instanceof MirrorAction) {
             usage.parameterListHeading("").sectionMap().remove(UsageMessageSpec.SECTION_KEY_PARAMETER_LIST);
             usage.sectionMap().put(SECTION_KEY_OPTION_LIST, HelpLayout::compactOptions);

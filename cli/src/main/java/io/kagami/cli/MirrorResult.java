@@ -16,6 +16,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -128,7 +129,7 @@ record MirrorResult(
 
     /** Replaces the notes of a failover when there are too many, because the first few could omit the largest loss. */
     private Optional<List<String>> losses(List<TopicResult> done) {
-        if (everyTopic || plan || done.stream().anyMatch(topic -> topic.loss() == null || printsByCode(topic))) {
+        if (everyTopic || plan || done.stream().anyMatch(topic -> topic.loss() == null)) {
             return Optional.empty();
         }
         TopicNotes notes = new TopicNotes();
@@ -171,9 +172,10 @@ record MirrorResult(
                 .toList();
     }
 
-    /** The applications that keep a drain waiting must not be hidden among the notes of other topics. */
+    /** Forwarded topics and the applications that keep a drain waiting must not be hidden among the notes of other topics. */
     private boolean printsByCode(TopicResult topic) {
-        return topic.causes().stream().anyMatch(cause -> plan || ForwardedTopic.isUnmoved(cause));
+        return topic.causes().stream()
+                .anyMatch(cause -> plan || cause.is(StatusCode.FORWARD_ENDS) || ForwardedTopic.isUnmoved(cause));
     }
 
     private String sentence(String verb, List<TopicResult> done) {

@@ -10,7 +10,7 @@ import picocli.CommandLine.Command;
         customSynopsis = "kagami mirrors pause NAME --topics TOPICS [OPTIONS]",
         description = {
             "Pause mirroring or pushing.",
-            "Mirrored topics stay read-only, and pushed topics stay writable. A pause also cancels a drain or handover of these topics. Forwarded topics cannot be paused."
+            "Mirrored topics stay read-only, and pushed topics stay writable. A pause also cancels a drain or handover of these topics. Forwarded topics are not paused, and keep forwarding."
         },
         footer = {"  kagami mirrors pause prod --topics orders,payments"})
 final class PauseAction extends TopicsAction {

@@ -61,7 +61,7 @@ class CompletionTest {
             help storage a                                        | add-scram adopt
             help storage r                                        | recover
             mirrors re                                            | receipt recover restore resume
-            help mirrors f                                        | failover
+            help mirrors f                                        | failover forward
             mirrors failover _                                    | prod
             mirrors failover prod --f                             | --force
             mirrors drain prod --topics o                         | orders

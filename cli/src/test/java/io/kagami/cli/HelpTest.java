@@ -64,7 +64,7 @@ class HelpTest {
                 .filter(line -> line.startsWith("  " + command.qualifiedName()))
                 .toList();
         assertThat(examples).isNotEmpty().allSatisfy(HelpTest::assertAccepted);
-        assertThat(help(command.qualifiedName()).lines()).contains("Examples:").containsAll(examples);
+        assertThat(help(command.qualifiedName())).contains("Examples:").contains(examples);
     }
 
     @ParameterizedTest

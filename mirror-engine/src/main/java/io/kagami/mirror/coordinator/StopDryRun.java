@@ -13,6 +13,7 @@ import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -77,11 +78,8 @@ final class StopDryRun {
                     List<LocalTopic> topics = stop.admit(statuses);
                     stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
                     reportUnmirrored(sourceTopics);
-                    topics.forEach(topic -> stop.add(TopicResults.plus(
-                            new TopicResult(topic.name(), Errors.NONE.code(), forecast(topic, statuses, ends)),
-                            reports.containsKey(topic.name())
-                                    ? reports.get(topic.name()).notes()
-                                    : List.of())));
+                    topics.forEach(topic ->
+                            stop.add(result(topic.name(), forecast(topic, statuses, ends), reports.get(topic.name()))));
                     stop.finish(topics.stream().map(LocalTopic::name).toList());
                 }));
     }
@@ -100,6 +98,19 @@ final class StopDryRun {
 
     private void add(String topic, String text) {
         stop.add(new TopicResult(topic, Errors.NONE.code(), text));
+    }
+
+    /** The CLI prints a result's causes instead of its message, so those of a forwarded topic include the forecast. */
+    private static TopicResult result(String topic, String forecast, ForwardReport forwarded) {
+        return forwarded == null
+                ? new TopicResult(topic, Errors.NONE.code(), forecast)
+                : TopicResults.plus(
+                        TopicResult.of(
+                                topic,
+                                Errors.NONE,
+                                StatusCode.STOP_FORECAST.of(forecast),
+                                StatusCode.FORWARD_ENDS.of()),
+                        forwarded.notes());
     }
 
     private String forecast(LocalTopic topic, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends) {

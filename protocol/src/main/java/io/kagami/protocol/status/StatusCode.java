@@ -476,6 +476,8 @@ public enum StatusCode {
     FORWARD_SETTLING(
             "partition {partitions} has just begun to forward, changed its leader or missed a response; waiting for late writes"),
     FORWARD_SWITCHING("a drain or a failover is switching the topic, so forwarding was not changed"),
+    STOP_FORECAST("{text}"),
+    FORWARD_ENDS("forwarding ends, so its producers on this cluster keep running and no longer write to the source"),
     DRAIN_CANCELLED("a pause has cancelled the drain; forwarded topics are not paused, and keep forwarding"),
     FORWARD_TRANSACTIONAL(
             "topic {topic} is forwarded to the mirror's source, and transactions cannot be forwarded",
