@@ -21,13 +21,17 @@ import org.apache.kafka.common.protocol.Errors;
 /** Tells which synced groups still consume a topic on the source. Callers share a recent read. Used on the mirror's loop only. */
 final class GroupsOnSource {
     private static final long REUSE_MS = 1_000;
-    private static final long TIMEOUT_MS = 3_000;
+    /** Describe must not wait long for a source that hangs. A source that is only slow gets twice the time of its last response. */
+    private static final long TIMEOUT_MS_MIN = 1_500;
+
+    private static final long TIMEOUT_MS_MAX = 10_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final SyncedGroups synced;
     private CompletableFuture<Map<String, Members>> read;
-    private long reuseUntilMs;
+    private long startedAtMs;
+    private long timeoutMs = TIMEOUT_MS_MIN;
 
     GroupsOnSource(MirrorContext mirror, SourceCluster source, SyncedGroups synced) {
         this.mirror = mirror;
@@ -40,14 +44,27 @@ final class GroupsOnSource {
         if (topics.isEmpty() || selected.isEmpty()) {
             return CompletableFuture.completedFuture(byTopic(topics, Map.of()));
         }
-        if (read == null || (read.isDone() && mirror.executor().elapsedMs() >= reuseUntilMs)) {
-            reuseUntilMs = mirror.executor().elapsedMs() + REUSE_MS;
-            read = new SourceMembers(new Flow(mirror.executor()), source).ofAll(selected::matches, withOffsets(topics));
+        if (read == null || (read.isDone() && mirror.executor().elapsedMs() >= startedAtMs + REUSE_MS)) {
+            startedAtMs = mirror.executor().elapsedMs();
+            read = new SourceMembers(new Flow(mirror.executor()), source)
+                    .ofAll(selected::matches, withOffsets(topics))
+                    .thenApply(groups -> {
+                        if (groups.values().stream().allMatch(members -> members.problem() == null)) {
+                            timeoutMs = Math.max(
+                                    TIMEOUT_MS_MIN,
+                                    Math.min(2 * (mirror.executor().elapsedMs() - startedAtMs), TIMEOUT_MS_MAX));
+                        }
+                        return groups;
+                    });
+        }
+        if (!source.isReachable()) {
+            return CompletableFuture.failedFuture(
+                    new Refused(Errors.NETWORK_EXCEPTION.code(), "the source is unreachable"));
         }
         CompletableFuture<Map<String, List<String>>> result = read.thenApply(groups -> byTopic(topics, groups));
         mirror.executor()
                 .after(
-                        TIMEOUT_MS,
+                        timeoutMs,
                         () -> result.completeExceptionally(new Refused(
                                 Errors.REQUEST_TIMED_OUT.code(), "the source did not describe its groups in time")));
         return result;

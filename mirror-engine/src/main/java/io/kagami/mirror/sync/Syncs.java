@@ -111,7 +111,7 @@ public final class Syncs {
         return groupSync.ageMs(topic) < 0 && !mirror.config().syncs().groups().isEmpty();
     }
 
-    /** For each topic, the synced groups that use it and have members on the source. Fails within 3 s if that is not known. */
+    /** For each topic, the synced groups that use it and have members on the source. Fails if that is not known. */
     public CompletableFuture<Map<String, List<String>>> groupsOnSource(Collection<String> topics) {
         return onSource.of(topics);
     }

@@ -208,4 +208,20 @@ class GroupMoveTest {
             assertStartsAt(20);
         });
     }
+
+    @Test
+    void describeDoesNotWaitForADeadSource() {
+        simulate(1, 1, () -> {
+            assertThat(world.operator.describe().forwards().get(0).sourceGroups())
+                    .containsExactly(GROUP);
+            world.source.stopAll();
+            for (int i = 0; i < 10; i++) {
+                world.run(1_500);
+                long beganMs = world.nowMs();
+                assertThat(world.operator.describe().forwards().get(0).notes())
+                        .anyMatch(note -> note.is(StatusCode.SOURCE_GROUPS_UNKNOWN));
+                assertThat(world.nowMs() - beganMs).isLessThan(2_000);
+            }
+        });
+    }
 }
