@@ -8,11 +8,16 @@ import io.kagami.sim.fault.AimedFaults;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
 import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** Starts each fault when a forwarded write reaches the source, or when a drain closes forwarding. */
 final class ForwardFaults {
@@ -35,6 +40,9 @@ final class ForwardFaults {
 
     /** Keeps writing to a silent node. Without idempotence, the source appends whatever that node forwards. */
     private final Producer stale;
+
+    /** The pairs of producer id and partition that have reached the source. */
+    private final Set<List<Long>> seen = new HashSet<>();
 
     ForwardFaults(ForwardWorld world, Consumer<Outcome> outcomes) {
         this.world = world;
@@ -63,6 +71,25 @@ final class ForwardFaults {
         }
     }
 
+    /** Cuts a leader off until the topic is stopped, and then writes to it. Returns another node once the leader is replaced. */
+    Node deposeUntilStop() {
+        Node node = aimed.victim(0, false);
+        aimed.cutFromQuorum(node, () -> {
+            if (world.simulated.scheduler().awaitUntil(ForwardWorld.DRAIN_MS, world::isStopped)) {
+                stale.pinned = node;
+                stale.write(0);
+                world.simulated.sleep(1_000);
+                stale.pinned = null;
+                outcomes.accept(Outcome.DRAIN_WITHOUT_LEADER);
+            }
+        });
+        world.simulated.scheduler().awaitUntil(SILENCE_MS_MAX, () -> !world.mirror
+                .topic(TOPIC)
+                .partition(0)
+                .ledBy(node.id()));
+        return world.simulated.node(node.id() % world.simulated.nodes().size() + 1);
+    }
+
     /** Waits for the faults that have started, and drops the others. */
     void end() {
         armed.clear();
@@ -70,13 +97,18 @@ final class ForwardFaults {
     }
 
     private WriteFault onRequest(ApiMessage request) {
-        if (armed.isEmpty()
-                || !(request instanceof ProduceRequestData produce)
-                || (world.stage() == Stage.OPEN && random.nextInt(3) > 0)) {
+        if (!(request instanceof ProduceRequestData produce) || world.stage() == Stage.OFF) {
             return WriteFault.NONE;
         }
-        int partition =
-                produce.topicData().iterator().next().partitionData().get(0).index();
+        var data = produce.topicData().iterator().next().partitionData().get(0);
+        int partition = data.index();
+        RecordBatch batch = ((MemoryRecords) data.records()).firstBatch();
+        if (seen.add(List.of(batch.producerId(), (long) partition)) && random.nextInt(3) == 0) {
+            return rejectFirstBatch(Write.nameOf(batch), partition);
+        }
+        if (armed.isEmpty() || (world.stage() == Stage.OPEN && random.nextInt(3) > 0)) {
+            return WriteFault.NONE;
+        }
         WriteFault fault = start(armed.remove(), partition, aimed.victim(partition, false));
         if (fault == WriteFault.VERY_LATE) {
             world.audit.onLongDelay();
@@ -84,6 +116,16 @@ final class ForwardFaults {
             outcomes.accept(fault == WriteFault.LATE ? Outcome.LATE_WRITE : Outcome.LOST_RESPONSE);
         }
         return fault;
+    }
+
+    /** Its successor follows at once. The source would accept that, because it has no state for the producer. */
+    private WriteFault rejectFirstBatch(String name, int partition) {
+        for (Producer producer : world.producers) {
+            if (producer.unacknowledged().anyMatch(write -> write.name.equals(name))) {
+                world.source.env.after(random.nextInt(100), () -> producer.write(partition));
+            }
+        }
+        return WriteFault.REJECTED;
     }
 
     private static WriteFault writeFault(Mix.Event event) {
@@ -134,10 +176,11 @@ final class ForwardFaults {
 
     private void depose(Node node, int partition) {
         stale.pinned = node;
-        stale.write(partition);
         boolean outlastsDrain = world.simulated.nodes().size() > 1 && random.nextInt(3) == 0;
-        if (aimed.isDeposedAfter(
-                node, partition, outlastsDrain ? LONG_SILENCE_MS : random.nextInt(SILENCE_MS_MIN, SILENCE_MS_MAX))) {
+        int silenceMs = outlastsDrain ? LONG_SILENCE_MS : random.nextInt(SILENCE_MS_MIN, SILENCE_MS_MAX);
+        // Before the drain, the new leader would take a stale write for a direct one, and wait.
+        world.source.env.after(outlastsDrain ? silenceMs - 1_000 : 0, () -> stale.write(partition));
+        if (aimed.isDeposedAfter(node, partition, silenceMs)) {
             outcomes.accept(Outcome.DEPOSED_LEADER);
         }
         stale.pinned = null;

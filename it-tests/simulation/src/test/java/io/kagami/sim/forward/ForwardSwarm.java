@@ -88,10 +88,12 @@ final class ForwardSwarm {
         }
         direct.forEach(DirectWriter::stop);
         arm(random.nextInt(3));
-        if (mix.ending() == Mix.Ending.DRAIN) {
-            drain();
-        } else {
+        if (mix.ending() != Mix.Ending.DRAIN) {
             failOver();
+        } else if (mix.nodes() > 1 && random.nextInt(3) == 0) {
+            world.operator.via(faults.deposeUntilStop(), this::drain);
+        } else {
+            drain();
         }
         reached(Outcome.COLLIDING_IDS, mix.directWriters());
         reached(Outcome.DROPPED_APPEND, world.target.droppedAppends > 0);

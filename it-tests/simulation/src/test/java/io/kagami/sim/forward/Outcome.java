@@ -8,6 +8,8 @@ enum Outcome {
     DROPPED_APPEND,
     /** A leader on Kagami was replaced while its process lived on. */
     DEPOSED_LEADER,
+    /** Such a leader got a write after a drain of which it knew nothing. */
+    DRAIN_WITHOUT_LEADER,
     KILL_DURING_SWITCH,
     /** Forwarding was closed and then opened again. */
     REOPENED,
