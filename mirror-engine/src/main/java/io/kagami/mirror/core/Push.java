@@ -65,10 +65,11 @@ public record Push(
         return failures().findFirst();
     }
 
-    /** The first failure that a new topic on the target can repair, and a recover cannot. */
+    /** The first failure that a new topic on the target can repair, and a recover on the same leader cannot. */
     public Optional<Notice> divergence() {
         return failures()
                 .filter(cause -> cause.is(StatusCode.PUSH_TOO_SPARSE)
+                        || cause.is(StatusCode.PUSH_UNVERIFIABLE)
                         || cause.remedy().equals(Optional.of(Remedy.RECREATE_TARGET)))
                 .findFirst();
     }

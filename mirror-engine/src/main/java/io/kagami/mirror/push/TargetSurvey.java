@@ -170,7 +170,7 @@ final class TargetSurvey {
                     ? TargetCheck.longer(log, local)
                     : difference;
             Notice obstacle = tail != null
-                    ? StatusCode.PUSH_TAIL.of(id.partition()).with("detail", tail.cause())
+                    ? obstacleOf(tail)
                     : deletions.obstacle(log, local, start).orElse(null);
             return new Survey(
                     start,
@@ -178,6 +178,12 @@ final class TargetSurvey {
                     obstacle,
                     log.startOffset() > local.view().startOffset());
         });
+    }
+
+    private Notice obstacleOf(Notice difference) {
+        return difference.is(StatusCode.PUSH_UNVERIFIABLE)
+                ? difference
+                : StatusCode.PUSH_TAIL.of(id.partition()).with("detail", difference.cause());
     }
 
     private PushProgress start(PushProgress known, LeaderLog local) {

@@ -93,7 +93,7 @@ public enum Remedy {
             "It continues while the topic is mirrored: repeat the restore to wait for it, or fail over with --force"),
     DELETE_TOPIC("To mirror the source topic, delete the destination topic first (kafka-topics --delete)"),
     RESTORE_PUSH_LEADER(
-            "Move the leadership back to the previous leader and recover the topic, or push it with --recreate"),
+            "If the leader has changed, move the leadership back and recover the topic. Otherwise push it with --recreate"),
     GRANT_WRITE("Add that ACL on the source"),
     MOVE_AT_DRAIN(
             "Keep transactional producers on the source, stop them for the drain, and then start them on this cluster"),

@@ -420,7 +420,7 @@ public enum StatusCode {
             Remedy.RECREATE_TARGET),
     PUSH_DIFFERS("the target differs from this cluster at offset {offset}: {reason}", Remedy.RECREATE_TARGET),
     PUSH_UNVERIFIABLE(
-            "the target has an unconfirmed record at offset {offset}, where the new leader's log is compacted",
+            "the target has an unconfirmed record at offset {offset}, where this cluster's log is compacted",
             Remedy.RESTORE_PUSH_LEADER),
     PUSH_TARGET_REPLACED("the topic was deleted or recreated on the target", Remedy.RECREATE_TARGET),
     PUSH_TARGET_TRUNCATED(

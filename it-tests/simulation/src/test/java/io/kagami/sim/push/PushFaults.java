@@ -5,6 +5,7 @@ import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.fault.AimedFaults;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.WriteFault;
@@ -151,9 +152,7 @@ final class PushFaults {
                         ? WriteFault.NONE
                         : aimed.beside(
                                 world.operator,
-                                () -> interrupt(
-                                        () -> world.operator.push(TOPIC, Permit.OFF),
-                                        () -> world.operator.push(TOPIC)));
+                                () -> interrupt(() -> world.operator.push(TOPIC, Permit.OFF), this::pushAgain));
         };
     }
 
@@ -169,6 +168,13 @@ final class PushFaults {
         if (aimed.isDeposedAfter(node, partition, durationMs)) {
             outcomes.accept(Outcome.DEPOSED_PUSHER);
         }
+    }
+
+    private MirrorResponse pushAgain() {
+        MirrorResponse response = world.operator.push(TOPIC);
+        return PushWorld.codes(response).contains(StatusCode.PUSH_UNVERIFIABLE)
+                ? world.operator.push(TOPIC, Permit.RECREATE)
+                : response;
     }
 
     private void interrupt(Supplier<MirrorResponse> stop, Supplier<MirrorResponse> proceed) {

@@ -20,6 +20,7 @@ import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Violation;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -229,6 +230,37 @@ class PushTest {
             ok(world.operator.push(TOPIC));
             assertThat(world.awaitPushed()).hasSize(1);
             assertThat(refusal(world.operator.recover(TOPIC))).contains(StatusCode.PUSH_DIFFERS);
+        });
+    }
+
+    @Test
+    void anUnconfirmedRecordThatKagamiHasCompactedNeedsANewTopic() {
+        simulate(world -> {
+            world.configs.putAll(
+                    Map.of("cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01", "segment.ms", "200"));
+            world.createLocalTopic(0);
+            ok(world.operator.push(TOPIC));
+            world.awaitPushed();
+            Runnable update = () -> {
+                world.writer.produce(
+                        0,
+                        Compression.NONE,
+                        new SimpleRecord(
+                                world.source.env.wallMs(),
+                                new byte[1],
+                                Long.toString(world.mirror.nowMs()).getBytes(StandardCharsets.UTF_8)));
+                world.mirror.run(3_000);
+            };
+            atRequest(world, ApiKeys.PRODUCE, 1, () -> WriteFault.LOST_RESPONSE);
+            update.run();
+            ok(world.operator.push(TOPIC, Permit.OFF));
+            for (int i = 0; i < 4; i++) {
+                update.run();
+            }
+
+            assertThat(refusal(world.operator.push(TOPIC))).contains(StatusCode.PUSH_UNVERIFIABLE);
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            assertThat(world.awaitPushed()).isEmpty();
         });
     }
 
