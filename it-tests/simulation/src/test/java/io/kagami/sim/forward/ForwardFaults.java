@@ -75,6 +75,7 @@ final class ForwardFaults {
     Node deposeUntilStop() {
         Node node = aimed.victim(0, false);
         aimed.cutFromQuorum(node, () -> {
+            world.simulated.note("FAULT", node + " is cut off until the stop");
             if (world.simulated.scheduler().awaitUntil(ForwardWorld.DRAIN_MS, world::isStopped)) {
                 stale.pinned = node;
                 stale.write(0);
