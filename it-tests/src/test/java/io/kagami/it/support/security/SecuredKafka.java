@@ -62,6 +62,9 @@ public final class SecuredKafka implements AutoCloseable {
     private final CertificateAuthority ca;
     private final Map<String, Listener> listeners = new LinkedHashMap<>();
     private final Map<String, String> props = new HashMap<>();
+    /** By listener, with those of all brokers. */
+    private final Map<String, String> addresses = new HashMap<>();
+
     private int brokers = 1;
     private ForkedKafka kafka;
     private Admin admin;
@@ -85,6 +88,7 @@ public final class SecuredKafka implements AutoCloseable {
     /** Adds a listener. The configs are given without the listener's prefix. */
     public void listener(String name, String securityProtocol, Map<String, String> configs) {
         listeners.put(name, new Listener(name, securityProtocol, Ports.free()));
+        addresses.put(name, listeners.get(name).address());
         configs.forEach((key, value) -> props.put(prefix(name) + key, value));
     }
 
@@ -126,6 +130,7 @@ public final class SecuredKafka implements AutoCloseable {
             String config = Files.readString(file);
             for (Listener listener : listeners.values()) {
                 int port = Ports.free();
+                addresses.put(listener.name(), addresses.get(listener.name()) + ",localhost:" + port);
                 config = config.replaceFirst("(?m)^listeners=.*", "$0," + listener.name() + "://127.0.0.1:" + port)
                         .replaceFirst("(?m)^advertised.listeners=.*", "$0," + listener.name() + "://localhost:" + port)
                         .replaceFirst(
@@ -165,7 +170,7 @@ public final class SecuredKafka implements AutoCloseable {
     /** The address and security protocol of a listener. */
     public ClientProperties endpoint(String name) {
         Listener listener = listeners.get(name);
-        return ClientProperties.of("bootstrap.servers", listener.address())
+        return ClientProperties.of("bootstrap.servers", addresses.get(name))
                 .with("security.protocol", listener.securityProtocol());
     }
 
@@ -224,7 +229,7 @@ public final class SecuredKafka implements AutoCloseable {
                 Eventually.within(PROPAGATION)
                         .until(
                                 () -> (DescribeAclsResponseData)
-                                        raw.send(RawKafka.address(broker), ApiKeys.DESCRIBE_ACLS, (short) 2, request),
+                                        raw.send(RawKafka.address(broker), ApiKeys.DESCRIBE_ACLS, (short) 1, request),
                                 response -> !response.resources().isEmpty());
             }
         }

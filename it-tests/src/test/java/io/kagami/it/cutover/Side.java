@@ -1,0 +1,7 @@
+package io.kagami.it.cutover;
+
+/** The two clusters of a migration. */
+enum Side {
+    KAFKA,
+    KAGAMI
+}
