@@ -3,8 +3,6 @@ package io.kagami.it.bench;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Operator;
 import io.kagami.protocol.PrivateApi;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -14,8 +12,8 @@ import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerConfig;
 
 /**
- * One idempotent producer writes to the lab's source, directly and through three nodes that mirror the topic. Then the topic is drained under load.
- * A forwarded write is acknowledged once it is mirrored, so the direct rate also counts the time until the mirror has caught up.
+ * One idempotent producer writes to three Kafka brokers, directly and through three nodes that mirror the topic. Then the topic is drained under load.
+ * The direct rates are measured last, so that the source's JVMs are warmest for them.
  */
 record ForwardRow() implements Row {
     static final String NAME = "forward";
@@ -52,35 +50,34 @@ record ForwardRow() implements Row {
 
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
-        // An interrupted run may have left the topic.
-        deleteTopic(lab);
-        Payloads.create(lab.sourceBootstrap(), new NewTopic(TOPIC, Lab.onNodeOne(PARTITIONS)));
-        try (Trio cluster = Trio.start(system, lab);
+        try (Trio source = Trio.start(Systems.KAFKA, lab);
+                Trio cluster = Trio.start(system, lab);
                 HighWatermarks watermarks = HighWatermarks.connect(cluster.ports());
                 Operator operator = new Operator("127.0.0.1:" + cluster.ports().get(0));
-                var direct = Payloads.producer(lab.sourceBootstrap(), PRODUCER);
+                var direct = Payloads.producer(source.bootstrap(), PRODUCER);
                 var forwarded = Payloads.producer(cluster.bootstrap(), PRODUCER)) {
+            source.create(new NewTopic(TOPIC, PARTITIONS, (short) Trio.NODES));
             Writes writes = new Writes(watermarks, lab.options());
-            operator.create(MIRROR, lab.sourceBootstrap());
+            operator.create(MIRROR, source.bootstrap());
             operator.done(PrivateApi.START_MIRROR_TOPICS, MIRROR, TOPIC);
             writes.warmUp(direct);
             Eventually.succeeds(PATIENCE, () -> operator.done(PrivateApi.FORWARD_MIRROR_TOPICS, MIRROR, TOPIC));
             writes.warmUp(forwarded);
 
+            double rate = writes.measure(forwarded, () -> {}).mirrored();
             operator.done(PrivateApi.FORWARD_MIRROR_TOPICS, MIRROR, TOPIC, "off");
             operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, MIRROR, TOPIC);
             double paused = writes.measure(direct, () -> operator.done(PrivateApi.RESUME_MIRROR_TOPICS, MIRROR, TOPIC))
                     .acknowledged();
             Rates mirroring = writes.measure(direct, () -> {});
             Eventually.succeeds(PATIENCE, () -> operator.done(PrivateApi.FORWARD_MIRROR_TOPICS, MIRROR, TOPIC));
-            double rate = writes.measure(forwarded, () -> {}).mirrored();
 
             Map<String, Double> figures = new LinkedHashMap<>();
             figures.put("MB/s", rate);
-            figures.put("direct MB/s", mirroring.mirrored());
-            figures.put("direct, until acknowledged MB/s", mirroring.acknowledged());
+            figures.put("direct MB/s", mirroring.acknowledged());
+            figures.put("direct, until mirrored MB/s", mirroring.mirrored());
             figures.put("direct, mirror paused MB/s", paused);
-            figures.put(RATIO, rate / mirroring.mirrored());
+            figures.put(RATIO, rate / mirroring.acknowledged());
             figures.put("times direct, mirror paused", rate / paused);
             Machine.settle();
             try (AckGaps load = new AckGaps(
@@ -99,20 +96,6 @@ record ForwardRow() implements Row {
             figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(cluster.pids()));
             figures.put("smallest ISR", (double) cluster.smallestIsr(TOPIC));
             return figures;
-        } finally {
-            deleteTopic(lab);
-        }
-    }
-
-    private static void deleteTopic(Lab lab) throws Exception {
-        Path data = lab.source().dataOf(1);
-        if (Files.exists(data.resolve(TOPIC + "-0"))) {
-            Payloads.delete(lab.sourceBootstrap(), TOPIC);
-            Wait.until(
-                    "the source has removed " + TOPIC,
-                    PATIENCE,
-                    Duration.ofMillis(20),
-                    () -> Directories.beginning(data, TOPIC + "-") == 0);
         }
     }
 
