@@ -16,6 +16,7 @@ import io.kagami.sim.source.WriteFault;
 import java.util.Map;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
@@ -134,6 +135,43 @@ class ForwardTest {
 
             world.forward();
             world.requireWritten();
+        });
+    }
+
+    @Test
+    void aPauseCancelsTheDrainAndForwardingContinues() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.newProducer(Producer.Kind.JAVA);
+            var drain = world.operator.async(() -> world.operator.drain(TOPIC, 3_600_000));
+            world.mirror.run(1_000);
+            assertThat(refusal(world.operator.pause(TOPIC))).containsExactly(StatusCode.DRAIN_CANCELLED);
+            assertThat(refusal(drain.join())).containsExactly(StatusCode.DRAIN_CANCELLED);
+            world.mirror.run(20_000);
+            assertThat(world.isStopped()).isFalse();
+            world.requireOpen();
+        });
+    }
+
+    @Test
+    void anOffsetThatATruncatedSourceUsesAgainIsNotAcknowledged() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.source.produce(world.log(0));
+            world.mirror.awaitEqual();
+            world.source.intercept = (request, response) -> {
+                if (response instanceof ProduceResponseData produce) {
+                    produce.responses()
+                            .forEach(topic -> topic.partitionResponses().forEach(each -> each.setBaseOffset(0)));
+                }
+                return response;
+            };
+            Producer producer = world.newProducer(Producer.Kind.JAVA);
+            producer.write(0);
+            world.flush();
+            world.source.intercept = (request, response) -> response;
+            world.requireWritten();
+            assertThat(producer.errors).contains(Errors.REQUEST_TIMED_OUT);
         });
     }
 
