@@ -1,15 +1,20 @@
 package io.kagami.broker.api.produce;
 
+import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
 import java.nio.ByteBuffer;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -38,6 +43,9 @@ public final class ForwardedWrites {
     /** After an error, the mirror must see the producer's next batches even if the partition has become writable. */
     private static final long ORDER_GUARD_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+    /** The longest default among the clients, for which a batch from before the switch can still be retried. */
+    private static final long DELIVERY_TIMEOUT_MS = 300_000;
+
     private record Route(int batches, long guardedUntilNanos) {
         Route plus(Route other) {
             return new Route(batches + other.batches, Math.max(guardedUntilNanos, other.guardedUntilNanos)).orNull();
@@ -61,22 +69,34 @@ public final class ForwardedWrites {
     }
 
     /** Null if the batch is for the local log. */
-    MirrorPartition routeOf(Partition partition, boolean transactional) {
-        if (partition.mode() == Partition.Mode.WRITABLE
-                && (transactional
-                        || routes.isEmpty()
-                        || routes.computeIfPresent(
-                                        new PartitionId(partition.topicId(), partition.partition()),
-                                        (id, route) -> route.orNull())
-                                == null)) {
+    MirrorPartition routeOf(Partition partition, ByteBuffer batch, InstantSource clock) {
+        TopicImage topic = partitions.image().topics().get(partition.topic());
+        if (topic == null || !topic.forwarding().isOn() || !topic.id().equals(partition.topicId())) {
             return null;
         }
-        return partitions
-                .image()
-                .topic(partition.topicId())
-                .filter(topic -> topic.forwarding().isOn())
-                .map(topic -> new MirrorPartition(topic.mirror(), topic.name(), topic.id(), partition.partition()))
-                .orElse(null);
+        boolean routed = partition.mode() != Partition.Mode.WRITABLE
+                || (!ProduceHandler.transactional(batch)
+                        && (routes.computeIfPresent(
+                                                new PartitionId(topic.id(), partition.partition()),
+                                                (id, route) -> route.orNull())
+                                        != null
+                                || (isRecent(topic, partition, clock) && hasNoState(partition, batch))));
+        return routed ? new MirrorPartition(topic.mirror(), topic.name(), topic.id(), partition.partition()) : null;
+    }
+
+    private static boolean isRecent(TopicImage topic, Partition partition, InstantSource clock) {
+        if (partition.partition() >= topic.partitions()) {
+            return false;
+        }
+        Mirroring mirroring = topic.partition(partition.partition()).mirroring();
+        return mirroring.readOnly() || clock.millis() - mirroring.releasedAtMs() < DELIVERY_TIMEOUT_MS;
+    }
+
+    /** The log would accept any sequence, although the producer's first batches may be stuck on an earlier leader. */
+    private static boolean hasNoState(Partition partition, ByteBuffer batch) {
+        long producerId =
+                batch.remaining() < BatchHeader.V2_HEADER ? -1 : BatchHeader.producerId(batch, batch.position());
+        return producerId >= 0 && partition.producer(producerId).epoch() == ProducerEntry.NO_EPOCH;
     }
 
     /**

@@ -127,7 +127,7 @@ public final class ProduceHandler implements Handler {
                 .anyMatch(data -> transactional(RecordBatches.bytes(data.records())));
     }
 
-    private static boolean transactional(ByteBuffer batch) {
+    static boolean transactional(ByteBuffer batch) {
         int at = batch.position();
         return batch.remaining() >= BatchHeader.V2_HEADER
                 && BatchHeader.magic(batch, at) == 2
@@ -162,7 +162,7 @@ public final class ProduceHandler implements Handler {
             return CompletableFuture.completedFuture(null);
         }
         ByteBuffer batch = RecordBatches.bytes(data.records());
-        MirrorPartition route = forwards.routeOf(partition, transactional(batch));
+        MirrorPartition route = forwards.routeOf(partition, batch, clock);
         if (route == null) {
             return append(partition, batch, body, version, answer);
         }
