@@ -89,7 +89,7 @@ record ForwardRow() implements Row {
                 Wait.pass(Duration.ofSeconds(lab.options().pacedSeconds()));
                 figures.put("longest gap before the drain s", load.takeLongestSeconds());
                 long began = System.nanoTime();
-                operator.done(PrivateApi.STOP_MIRROR_TOPICS, MIRROR, TOPIC, "drain");
+                operator.done(PrivateApi.STOP_MIRROR_TOPICS, MIRROR, TOPIC, "drain", "timeout-ms=55000");
                 figures.put("drain s", Wait.secondsSince(began));
                 figures.put(GAP, load.takeLongestSeconds());
             }

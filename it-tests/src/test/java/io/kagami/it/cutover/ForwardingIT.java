@@ -145,7 +145,7 @@ class ForwardingIT {
                 .hasMessageContaining(refusal.text());
         assertThat(sourceEnd(topic)).isZero();
 
-        operator.done(STOP_MIRROR_TOPICS, topic, topic, "drain");
+        operator.done(STOP_MIRROR_TOPICS, topic, topic, "drain", "timeout-ms=55000");
         write(destination.with("transactional.id", "app"), topic);
         Eventually.succeeds(SOON, () -> assertThat(Reading.values(kagami.process(), topic, "read_committed"))
                 .hasSize(1));
@@ -186,7 +186,7 @@ class ForwardingIT {
                 .as("after a write that follows the failed drain")
                 .isEqualTo(end + 1);
 
-        operator.done(STOP_MIRROR_TOPICS, topic, topic, "drain");
+        operator.done(STOP_MIRROR_TOPICS, topic, topic, "drain", "timeout-ms=55000");
         Fill.one(destination.address(), topic);
         assertThat(sourceEnd(topic)).as("after a local write").isEqualTo(end + 1);
     }

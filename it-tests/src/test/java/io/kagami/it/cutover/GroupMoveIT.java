@@ -93,7 +93,7 @@ class GroupMoveIT {
         consumeRound(returned, kagami.bootstrap());
 
         stop(returned);
-        operator.done(PrivateApi.STOP_MIRROR_TOPICS, "m", TOPIC, "drain");
+        operator.done(PrivateApi.STOP_MIRROR_TOPICS, "m", TOPIC, "drain", "timeout-ms=55000");
         sell(kagami.bootstrap());
         awaitRecords(moved, 2);
         assertThat(kagami.alarms()).isEmpty();

@@ -47,7 +47,9 @@ record ForwardReport(LocalTopic topic, List<ForwardStatus> partitions, List<Stri
     /** Empty if forwarding may be closed. */
     List<Notice> obstacles() {
         Writers writers = writers();
-        List<Notice> obstacles = notes(writers.directAgoMs() < Drain.STILL_MS ? writers : Writers.NONE);
+        // Transactional producers are stopped until the drain ends, so they get the shorter wait.
+        boolean quiet = writers.direct().isEmpty() && writers.directAgoMs() >= Drain.STILL_MS;
+        List<Notice> obstacles = notes(quiet ? Writers.NONE : writers);
         List<ForwardStatus> fenced =
                 partitions.stream().filter(ForwardStatus::fenced).toList();
         return obstacles.isEmpty() && !fenced.isEmpty()

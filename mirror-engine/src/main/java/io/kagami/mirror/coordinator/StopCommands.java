@@ -160,7 +160,7 @@ final class StopCommands {
         result.refused()
                 .forEach((topic, reason) ->
                         stop.add(notDrained(topic, StatusCode.NOT_DRAINED.of(seconds, reason), result.unmoved(topic))));
-        // A producer that writes rarely does not hold a drain back.
+        // A transactional producer may only have paused.
         result.drained().forEach(topic -> result.unmoved(topic)
                 .forEach(note -> stop.operation().warn(note.with(Notice.SUBJECTS, topic))));
         stop.warnOfUnmirrored(result.sourceTopics());

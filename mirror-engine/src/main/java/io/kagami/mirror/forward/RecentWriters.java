@@ -93,6 +93,8 @@ final class RecentWriters {
     Writers at(long nowMs) {
         roll(nowMs);
         long agoMs = directAtMs == null ? Long.MAX_VALUE : nowMs - directAtMs;
-        return current.writers(agoMs).plus(previous.writers(agoMs));
+        Writers both = current.writers(agoMs).plus(previous.writers(agoMs));
+        // A drain waits for this, so it must not depend on where the periods begin.
+        return agoMs < PERIOD_MS ? both : new Writers(both.forwardedRecords(), 0, List.of(), List.of(), agoMs);
     }
 }

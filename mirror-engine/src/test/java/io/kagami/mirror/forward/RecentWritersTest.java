@@ -33,8 +33,9 @@ class RecentWritersTest {
         for (int id = 0; id <= FORWARDED; id++) {
             see(id, id, 0);
         }
-        assertThat(writers.at(59_000).direct()).hasSize(Writers.IDS_MAX);
-        assertThat(writers.at(59_000).directRecords()).isEqualTo(99);
+        assertThat(writers.at(29_000).direct()).hasSize(Writers.IDS_MAX);
+        assertThat(writers.at(29_000).directRecords()).isEqualTo(99);
+        assertThat(writers.at(30_000)).isEqualTo(new Writers(1, 0, List.of(), List.of(), 30_000));
         assertThat(writers.at(60_000)).isEqualTo(new Writers(0, 0, List.of(), List.of(), 60_000));
     }
 }

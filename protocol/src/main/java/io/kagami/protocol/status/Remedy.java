@@ -97,6 +97,8 @@ public enum Remedy {
     GRANT_WRITE("Add that ACL on the source"),
     MOVE_AT_DRAIN(
             "Keep transactional producers on the source, stop them for the drain, and then start them on this cluster"),
+    MOVE_DIRECT_WRITERS(
+            "Restart them with this cluster as bootstrap.servers. A drain waits for 30 s after their last write"),
     MOVE_APPLICATIONS("Restart them with this cluster as bootstrap.servers"),
     END_FORWARDING(
             "Move its producers back to the source, then use kagami mirrors forward with --off",

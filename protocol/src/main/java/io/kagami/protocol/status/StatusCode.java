@@ -485,7 +485,7 @@ public enum StatusCode {
     TOPIC_FORWARDED("writes to the topic are forwarded, and would fail without mirroring", Remedy.END_FORWARDING),
     DIRECT_WRITERS(
             "{records} of {total} recent records were written to the source directly, by {producers}",
-            Remedy.MOVE_APPLICATIONS),
+            Remedy.MOVE_DIRECT_WRITERS),
     TRANSACTIONAL_WRITERS("transactions are written to the source by {producers}", Remedy.MOVE_AT_DRAIN),
     GROUPS_WAITING("the members of these groups wait for partitions: {groups}"),
     OFFSETS_NOT_WRITTEN_BACK(

@@ -13,11 +13,17 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.source.WriteFault;
+import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -57,6 +63,39 @@ class ForwardTest {
         }
         world.requireWritten();
         assertThat(producer.errors).isNotEmpty();
+    }
+
+    @Test
+    void afterAFailoverNoBatchOvertakesAFirstBatchThatIsStuckElsewhere() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            ok(world.operator.stop(TOPIC));
+            IntFunction<Long> write = sequence -> world.applications.records.produce(
+                    new TopicPartition(TOPIC, 0),
+                    null,
+                    MemoryRecords.withIdempotentRecords(
+                            Compression.NONE,
+                            7,
+                            (short) 0,
+                            sequence,
+                            new SimpleRecord(world.source.env.wallMs(), new byte[1])));
+            long end = world.applications.produce(TOPIC, 0) + 1;
+            assertRefused(world, Errors.NOT_ENOUGH_REPLICAS, () -> assertThat(write.apply(1))
+                    .isNull());
+            assertThat(List.of(write.apply(0), write.apply(1))).containsExactly(end, end + 1);
+        });
+    }
+
+    @Test
+    void aDrainWaitsForADirectWriterThatWritesRarely() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.mirror.run(10_000);
+            world.source.produce(world.log(0));
+            world.mirror.run(8_000);
+            assertThat(refusal(world.operator.drain(TOPIC, 20_000))).contains(StatusCode.DIRECT_WRITERS);
+            ok(world.operator.drain(TOPIC, 40_000));
+        });
     }
 
     @Test

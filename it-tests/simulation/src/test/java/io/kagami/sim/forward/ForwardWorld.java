@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 
 /** One mirrored topic, and the producers that move to Kagami before its drain. */
 final class ForwardWorld extends TargetWorld {
-    static final long DRAIN_MS = 60_000;
+    static final long DRAIN_MS = 120_000;
     private static final int REQUEST_TIMEOUT_MS = 30_000;
     private static final long REOPEN_MS = 15_000;
 
