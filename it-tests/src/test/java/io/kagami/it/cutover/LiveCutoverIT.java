@@ -134,7 +134,8 @@ class LiveCutoverIT {
         say(topic, "draining");
         CompletableFuture<MirrorResponse> drain = clusters.drain(topic);
         if (failing != null) {
-            awaitDrain(topic, drain, random.nextInt(3) > 0);
+            // By the time that the switch can be seen, the drain no longer needs the source.
+            awaitDrain(topic, drain, failing == Side.KAGAMI && random.nextInt(3) > 0);
             survive(topic, fleet, failing, node);
         }
         assertThat(drain.join().topics()).singleElement().matches(result -> result.errorCode() == 0);
@@ -152,11 +153,14 @@ class LiveCutoverIT {
                             .operations()
                             .stream()
                             .anyMatch(operation -> !operation.state().isFinal()));
+            if (!untilSwitch) {
+                return;
+            }
             List<String> states = polling.until(
                     () -> operator.describe(MIRROR).forwards().stream()
                             .map(ForwardedTopic::state)
                             .toList(),
-                    found -> !untilSwitch || drain.isDone() || !found.contains("FORWARDING"));
+                    found -> drain.isDone() || !found.contains("FORWARDING"));
             say(topic, "the drain has reached " + (states.isEmpty() ? "the stop" : states.get(0)));
         }
     }
