@@ -115,9 +115,15 @@ record ForwardCommand(MirrorContext mirror, int term, SourceCluster source, Part
                         .isEmpty()) {
             return TopicResults.invalidState(name, StatusCode.FORWARD_SWITCHING.of());
         }
-        Notice plan = off ? StatusCode.FORWARD_OFF.of() : StatusCode.FORWARD_PLAN.of(AclOperation.WRITE, name);
-        return off || mirror.cluster().acls().hasAuthorizer()
-                ? TopicResult.of(name, Errors.NONE, plan)
-                : TopicResult.of(name, Errors.NONE, plan, StatusCode.FORWARD_UNPROTECTED.of());
+        if (off) {
+            return TopicResult.of(name, Errors.NONE, StatusCode.FORWARD_OFF.of());
+        }
+        return TopicResults.plus(
+                TopicResult.of(
+                        name,
+                        Errors.NONE,
+                        StatusCode.FORWARD_PLAN.of(AclOperation.WRITE, name),
+                        StatusCode.FORWARD_NO_AUTO_CREATION.of()),
+                mirror.cluster().acls().hasAuthorizer() ? List.of() : List.of(StatusCode.FORWARD_UNPROTECTED.of()));
     }
 }

@@ -467,7 +467,8 @@ public enum StatusCode {
     // Forwarding
     FORWARD_PLAN(
             "writes go to the source with the mirror's credentials, which need the ACL {operation} on topic {topic} there"),
-    FORWARD_OFF("the topic refuses writes, so its producers must use the source"),
+    FORWARD_NO_AUTO_CREATION("while any topic is forwarded, this cluster creates no topic automatically"),
+    FORWARD_OFF("the topic refuses writes, so producers that still use this cluster for it fail"),
     FORWARD_UNPROTECTED(
             "this cluster has no authorizer, so every client that can connect may write to the source's topic"),
     FORWARD_DENIED("the source denies the mirror's principal {operation} on {resource}", Remedy.GRANT_WRITE),

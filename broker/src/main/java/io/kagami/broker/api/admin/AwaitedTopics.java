@@ -9,18 +9,22 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 
-/** The topic names that running mirrors would discover. An auto-created topic with such a name would block the mirror topic. Thread-safe. */
+/**
+ * The topic names that must not be created automatically. One that a running mirror would discover would block the mirror topic. While writes are forwarded, any name
+ * may be a source topic of a moved application, whose records would be split between the clusters. Thread-safe.
+ */
 final class AwaitedTopics {
     /** The compiled filters of the image with this index. */
-    private record Filters(long index, List<TopicSelector> selectors) {}
+    private record Filters(long index, boolean forwarding, List<TopicSelector> selectors) {}
 
-    private volatile Filters filters = new Filters(Long.MIN_VALUE, List.of());
+    private volatile Filters filters = new Filters(Long.MIN_VALUE, false, List.of());
 
     boolean contains(ClusterImage image, String name) {
         Filters current = filters;
         if (current.index() != image.index()) {
             current = new Filters(
                     image.index(),
+                    image.topics().values().stream().anyMatch(TopicImage::forwarded),
                     image.mirrors().values().stream()
                             .filter(mirror -> isRunning(image, mirror))
                             .map(mirror -> MirrorConfig.read(mirror.configs()).discovery())
@@ -28,7 +32,7 @@ final class AwaitedTopics {
                             .toList());
             filters = current;
         }
-        return current.selectors().stream().anyMatch(selector -> selector.matches(name));
+        return current.forwarding() || current.selectors().stream().anyMatch(selector -> selector.matches(name));
     }
 
     /** A mirror runs until it has topics and all of them are stopped. */

@@ -16,10 +16,13 @@ import io.kagami.sim.source.WriteFault;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.MetadataRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -211,6 +214,29 @@ class ForwardTest {
             world.source.intercept = (request, response) -> response;
             world.requireWritten();
             assertThat(producer.errors).contains(Errors.REQUEST_TIMED_OUT);
+        });
+    }
+
+    @Test
+    void noTopicIsCreatedAutomaticallyUntilTheDrain() {
+        ForwardWorld.simulate(world -> {
+            Supplier<Errors> lookUp = () -> {
+                var request = new MetadataRequestData()
+                        .setAllowAutoTopicCreation(true)
+                        .setTopics(List.of(new MetadataRequestData.MetadataRequestTopic().setName("forgotten")));
+                world.applications.client.sendToAny(request, MetadataResponseData.class);
+                world.mirror.run(1_000);
+                return Errors.forCode(world.applications
+                        .client
+                        .sendToAny(request, MetadataResponseData.class)
+                        .topics()
+                        .find("forgotten")
+                        .errorCode());
+            };
+            world.forward();
+            assertThat(lookUp.get()).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
+            world.drain();
+            assertThat(lookUp.get()).isEqualTo(Errors.NONE);
         });
     }
 
