@@ -29,6 +29,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -270,13 +271,13 @@ final class DrainRun {
         state = next;
         switch (next.step()) {
             case WAIT -> mirror.executor().after(leaders.pollMs(ROUND_MS), this::round);
-            case SYNC, LAST_SYNC -> leaders.compareTails(withoutForwarded(next.topics()), this::onCompared);
+            case SYNC, LAST_SYNC -> {
+                Map<Boolean, List<String>> forwarded =
+                        next.topics().stream().collect(Collectors.partitioningBy(forwards::containsKey));
+                leaders.flush(forwarded.get(true), () -> leaders.compareTails(forwarded.get(false), this::onCompared));
+            }
             case END -> switchOver(next.topics());
         }
-    }
-
-    private List<String> withoutForwarded(List<String> topics) {
-        return topics.stream().filter(topic -> !forwards.containsKey(topic)).toList();
     }
 
     private void switchOver(List<String> ready) {

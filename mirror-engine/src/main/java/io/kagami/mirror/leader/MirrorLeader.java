@@ -291,6 +291,15 @@ public final class MirrorLeader implements LeaderCalls {
         return CompletableFuture.completedFuture(forwards.statuses(ids));
     }
 
+    @Override
+    public CompletionStage<Void> flush(List<String> topics) {
+        return CompletableFuture.allOf(topics.stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                .map(id -> mirror.local().flushReplica(id).toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
     public void forward(List<ClientWrite> writes) {
         writes.forEach(forwards::write);
     }

@@ -38,6 +38,9 @@ public interface LeaderCalls {
     /** Omits the partitions that the node does not lead. */
     CompletionStage<List<ForwardStatus>> forwardStatuses(List<MirrorPartition> partitions);
 
+    /** Flushes the node's replicas of these topics, including those that it follows. */
+    CompletionStage<Void> flush(List<String> topics);
+
     /** The node's wall clock, by which the times in its {@link #statuses} were taken. */
     CompletionStage<Long> clockMs();
 

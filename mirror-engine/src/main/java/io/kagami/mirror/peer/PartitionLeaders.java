@@ -57,6 +57,7 @@ public final class PartitionLeaders {
     /** Describe must respond before the CLI's request timeout. */
     private static final long DESCRIBE_TIMEOUT_MAX_MS = 15_000;
 
+    private static final long FLUSH_TIMEOUT_MS = 10_000;
     private static final long ALLOWANCE_MAX_MS = 30_000;
     private static final int REPORTS_PER_BATCH = 1_000;
 
@@ -233,6 +234,17 @@ public final class PartitionLeaders {
                     }
                     result.complete(List.copyOf(all.values()));
                 }));
+    }
+
+    /** Leaves little for a stop to flush. Failures are ignored, because the stop flushes again and reports them. */
+    public void flush(List<String> topics, Runnable then) {
+        if (topics.isEmpty()) {
+            then.run();
+            return;
+        }
+        List<Integer> nodes = new ArrayList<>(mirror.leadership().otherBrokers());
+        nodes.add(mirror.leadership().self());
+        call(List.of(), nodes, FLUSH_TIMEOUT_MS, (peer, led) -> peer.flush(topics), responses -> then.run());
     }
 
     public void lag(Consumer<TotalLag> then) {

@@ -166,4 +166,7 @@ public interface LocalPartitions {
 
     /** The state of a producer at the log end. */
     ProducerEntry producer(MirrorPartition partition, long producerId);
+
+    /** Flushes this node's replica, also a follower's. It does nothing without one. */
+    CompletionStage<Void> flushReplica(MirrorPartition partition);
 }

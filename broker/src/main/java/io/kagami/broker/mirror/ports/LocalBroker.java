@@ -321,4 +321,12 @@ public final class LocalBroker implements LocalPartitions {
                 .map(local -> local.producer(producerId))
                 .orElseGet(() -> ProducerEntry.unknown(producerId));
     }
+
+    @Override
+    public CompletionStage<Void> flushReplica(MirrorPartition partition) {
+        return partitions
+                .replica(partition.topic(), partition.partition())
+                .map(Partition::force)
+                .orElseGet(() -> CompletableFuture.completedFuture(null));
+    }
 }
