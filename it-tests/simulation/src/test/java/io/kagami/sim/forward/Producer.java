@@ -302,10 +302,23 @@ final class Producer {
                         .filter(each -> each.index() == write.partition)
                         .findAny()
                         .orElseThrow();
-                onResult(write, Errors.forCode(result.errorCode()), result.baseOffset());
+                Errors error = Errors.forCode(result.errorCode());
+                onResult(
+                        write,
+                        error == Errors.OUT_OF_ORDER_SEQUENCE_NUMBER && isDeposedAfterStop(connection, write)
+                                ? Errors.NOT_LEADER_OR_FOLLOWER
+                                : error,
+                        result.baseOffset());
             }
         }
         wake();
+    }
+
+    /** Such a node checks sequences against its own stale log, as in Kafka. Unlike this client, one that tracks leader epochs does not return to it. */
+    private boolean isDeposedAfterStop(Connection connection, Write write) {
+        return world.isStopped()
+                && world.mirror.topic(TOPIC).partition(write.partition).leader()
+                        != connection.node().id();
     }
 
     private void onResult(Write write, Errors error, long offset) {
