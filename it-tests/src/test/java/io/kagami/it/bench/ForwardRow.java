@@ -13,7 +13,7 @@ import org.apache.kafka.clients.producer.ProducerConfig;
 
 /**
  * One idempotent producer writes to three Kafka brokers, directly and through three nodes that mirror the topic. Then the topic is drained under load.
- * The direct rates are measured last, so that the source's JVMs are warmest for them.
+ * The two ways take turns, because the source's JVMs keep getting faster.
  */
 record ForwardRow() implements Row {
     static final String NAME = "forward";
@@ -22,6 +22,7 @@ record ForwardRow() implements Row {
     private static final String MIRROR = "bench";
     private static final String TOPIC = "forwarded";
     private static final int PARTITIONS = 100;
+    private static final int TURNS = 4;
     private static final long WARM_RECORDS = 256 * 1024;
     private static final int DRAIN_RECORDS_PER_SECOND = 20_000;
     private static final Duration PATIENCE = Duration.ofMinutes(5);
@@ -64,21 +65,21 @@ record ForwardRow() implements Row {
             Eventually.succeeds(PATIENCE, () -> operator.done(PrivateApi.FORWARD_MIRROR_TOPICS, MIRROR, TOPIC));
             writes.warmUp(forwarded);
 
-            double rate = writes.measure(forwarded, () -> {}).mirrored();
-            operator.done(PrivateApi.FORWARD_MIRROR_TOPICS, MIRROR, TOPIC, "off");
-            operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, MIRROR, TOPIC);
-            double paused = writes.measure(direct, () -> operator.done(PrivateApi.RESUME_MIRROR_TOPICS, MIRROR, TOPIC))
-                    .acknowledged();
-            Rates mirroring = writes.measure(direct, () -> {});
-            Eventually.succeeds(PATIENCE, () -> operator.done(PrivateApi.FORWARD_MIRROR_TOPICS, MIRROR, TOPIC));
-
+            long share = lab.options().brokerRecords() / TURNS;
+            double megabytes = share * TURNS * lab.options().recordBytes() / 1e6;
+            double forwardedSeconds = 0;
+            double directSeconds = 0;
+            for (int turn = 0; turn < TURNS; turn++) {
+                forwardedSeconds += writes.time(forwarded, share);
+                writes.awaitMirrored();
+                directSeconds += writes.time(direct, share);
+                writes.awaitMirrored();
+            }
             Map<String, Double> figures = new LinkedHashMap<>();
-            figures.put("MB/s", rate);
-            figures.put("direct MB/s", mirroring.acknowledged());
-            figures.put("direct, until mirrored MB/s", mirroring.mirrored());
-            figures.put("direct, mirror paused MB/s", paused);
-            figures.put(RATIO, rate / mirroring.acknowledged());
-            figures.put("times direct, mirror paused", rate / paused);
+            figures.put("MB/s", megabytes / forwardedSeconds);
+            figures.put("direct MB/s", megabytes / directSeconds);
+            figures.put(RATIO, directSeconds / forwardedSeconds);
+
             Machine.settle();
             try (AckGaps load = new AckGaps(
                     forwarded,
@@ -95,12 +96,12 @@ record ForwardRow() implements Row {
             }
             figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(cluster.pids()));
             figures.put("smallest ISR", (double) cluster.smallestIsr(TOPIC));
+            double alone = writes.time(direct, share * TURNS);
+            figures.put("direct, without a mirror MB/s", megabytes / alone);
+            figures.put("times direct, without a mirror", alone / forwardedSeconds);
             return figures;
         }
     }
-
-    /** In MB/s: until the last acknowledgement, and until Kagami's high watermarks have passed the last record. */
-    private record Rates(double acknowledged, double mirrored) {}
 
     private static final class Writes {
         private final HighWatermarks watermarks;
@@ -117,15 +118,12 @@ record ForwardRow() implements Row {
             awaitMirrored();
         }
 
-        Rates measure(KafkaProducer<byte[], byte[]> producer, Runnable whenAcknowledged) throws Exception {
-            double megabytes = options.brokerRecords() * options.recordBytes() / 1e6;
+        /** The seconds until the last acknowledgement. */
+        double time(KafkaProducer<byte[], byte[]> producer, long records) throws Exception {
             Machine.settle();
             long began = System.nanoTime();
-            send(producer, options.brokerRecords());
-            double acknowledged = megabytes / Wait.secondsSince(began);
-            whenAcknowledged.run();
-            awaitMirrored();
-            return new Rates(acknowledged, megabytes / Wait.secondsSince(began));
+            send(producer, records);
+            return Wait.secondsSince(began);
         }
 
         private void send(KafkaProducer<byte[], byte[]> producer, long records) {
