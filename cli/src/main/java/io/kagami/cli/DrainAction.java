@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
         description = {
             "Wait for lag 0, then fail over without loss.",
             "First stop the clients that still use the source, or move them with 'kagami mirrors forward'. "
-                    + "The drain waits for 5 s without direct writes to the source, and syncs group offsets and configs. To cancel it, pause the topics."
+                    + "The drain waits for 5 s without direct writes to the source (30 s if forwarded), and syncs group offsets and configs. To cancel it, pause the topics."
         },
         footer = {"  kagami mirrors drain prod --topics orders --timeout 5m"})
 final class DrainAction extends OperationAction {
@@ -65,7 +65,7 @@ final class DrainAction extends OperationAction {
     @Override
     OperationView openView() {
         if (!dryRun) {
-            screen.fit("Waiting for lag 0 and 5 s without direct writes to the source; the timeout is "
+            screen.fit("Waiting for lag 0 and the end of direct writes to the source; the timeout is "
                             + timeout().toSeconds()
                             + " s. Ctrl-C does not cancel the drain; 'kagami mirrors pause' does.")
                     .forEach(screen.err()::println);

@@ -327,7 +327,7 @@ class MirrorsCommandTest {
                 new MirrorResponse((short) 0, null, List.of(new TopicResult("orders", (short) 0, "equal")), List.of()));
         assertThat(shell.run("mirrors", "--stop", "--mirror", "a-to-b", "--topics", "orders", "--drain"))
                 .isZero();
-        assertThat(shell.err()).startsWith("Waiting for lag 0 and 5 s without direct writes to the source");
+        assertThat(shell.err()).startsWith("Waiting for lag 0 and the end of direct writes to the source");
         if (!terminal) {
             assertThat(shell.patience)
                     .as("a coordinator, partition leaders, the drain, a sync and the stop")
