@@ -74,7 +74,8 @@ public final class ForwardedWrites {
         if (topic == null || !topic.forwarding().isOn() || !topic.id().equals(partition.topicId())) {
             return null;
         }
-        boolean routed = partition.mode() != Partition.Mode.WRITABLE
+        boolean routed = topic.mirrored()
+                || partition.mode() == Partition.Mode.MIRRORED
                 || (!ProduceHandler.transactional(batch)
                         && (routes.computeIfPresent(
                                                 new PartitionId(topic.id(), partition.partition()),
