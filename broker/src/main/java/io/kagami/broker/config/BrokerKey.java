@@ -245,7 +245,7 @@ public enum BrokerKey {
             "true",
             bool(),
             Update.READ_ONLY,
-            "Creates an unknown topic when a Metadata request names it and allows auto-creation."),
+            "Creates an unknown topic when a Metadata request names it and allows auto-creation, unless any topic is forwarded."),
     DELETE_TOPICS("delete.topic.enable", "true", bool(), Update.READ_ONLY, "Allows clients to delete topics."),
     REQUEST_BYTES(
             "socket.request.max.bytes",

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Push;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
@@ -300,6 +301,7 @@ class ClusterStateTest {
                 new ClusterRecord.MirrorsApplied(List.of()),
                 new ClusterRecord.ProducerIdsAllocated(1000),
                 new PushRecord.StagesChanged("m", 3, List.of(new StageChange(A, 7, Push.Stage.CLOSED, true, false))),
+                new ForwardingSet("m", 3, List.of(A, B), Forwarding.Stage.OPEN, Forwarding.Stage.CLOSED),
                 new ClusterRecord.ProducerIdsRaised(1L << 40));
         Set<Class<?>> kinds = new HashSet<>();
         for (ClusterRecord record : records) {
