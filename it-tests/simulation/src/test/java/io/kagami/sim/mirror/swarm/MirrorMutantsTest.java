@@ -183,7 +183,7 @@ class MirrorMutantsTest {
                     Invariant.MIRROR_STATES,
                     swarm(Event.STOP, Event.PAUSE, Event.RESUME),
                     edit(
-                            "mirror/coordinator/MirrorCommands",
+                            "mirror/coordinator/TopicSelection",
                             "TopicResults.invalidState(topic.name(), StatusCode.TOPIC_STOPPED.of())",
                             "TopicResults.ok(topic.name())")),
             mutant(
