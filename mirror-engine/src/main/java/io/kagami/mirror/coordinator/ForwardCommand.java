@@ -32,21 +32,41 @@ import org.apache.kafka.common.protocol.Errors;
 /** Turns forwarding on or off. Used on the mirror's loop only. */
 record ForwardCommand(MirrorContext mirror, int term, SourceCluster source, PartitionLeaders leaders) {
     CompletableFuture<List<TopicResult>> run(List<LocalTopic> topics, Set<Permit> permits) {
-        boolean off = permits.contains(Permit.OFF);
-        CompletableFuture<Map<String, Notice>> checked = off
-                ? completedFuture(Map.of())
-                : refusals(topics.stream().map(LocalTopic::name).toList());
-        return checked.thenCompose(refusals -> {
-            boolean dryRun = permits.contains(Permit.DRY_RUN);
-            return store(
-                            topics.stream()
-                                    .filter(topic -> !dryRun && !refusals.containsKey(topic.name()))
-                                    .toList(),
-                            off)
-                    .thenApply(stored -> topics.stream()
-                            .map(topic -> result(topic.name(), refusals.get(topic.name()), off, dryRun))
-                            .toList());
+        boolean dryRun = permits.contains(Permit.DRY_RUN);
+        return permits.contains(Permit.OFF) ? turnOff(topics, dryRun) : turnOn(topics, dryRun);
+    }
+
+    private CompletableFuture<List<TopicResult>> turnOn(List<LocalTopic> topics, boolean dryRun) {
+        return refusals(topics.stream().map(LocalTopic::name).toList()).thenCompose(refusals -> {
+            List<LocalTopic> accepted = topics.stream()
+                    .filter(topic -> !refusals.containsKey(topic.name()))
+                    .toList();
+            return store(dryRun ? List.of() : accepted, false).thenApply(stored -> topics.stream()
+                    .map(topic -> result(topic.name(), refusals.get(topic.name()), false, dryRun))
+                    .toList());
         });
+    }
+
+    private CompletableFuture<List<TopicResult>> turnOff(List<LocalTopic> topics, boolean dryRun) {
+        List<String> forwarded = topics.stream()
+                .filter(LocalTopic::isForwarded)
+                .map(LocalTopic::name)
+                .toList();
+        return leaders.forwardStatuses(forwarded)
+                .thenCombine(store(dryRun ? List.of() : topics, true), (statuses, stored) -> {
+                    Map<String, Long> records = new HashMap<>();
+                    statuses.forEach(status ->
+                            records.merge(status.id().topic(), status.writers().forwardedRecords(), Long::sum));
+                    return topics.stream()
+                            .map(topic -> TopicResults.plus(
+                                    result(topic.name(), null, true, dryRun),
+                                    inUse(records.getOrDefault(topic.name(), 0L))))
+                            .toList();
+                });
+    }
+
+    private static List<Notice> inUse(long records) {
+        return records == 0 ? List.of() : List.of(StatusCode.FORWARD_IN_USE.of(records));
     }
 
     private CompletableFuture<Map<String, Notice>> refusals(List<String> topics) {

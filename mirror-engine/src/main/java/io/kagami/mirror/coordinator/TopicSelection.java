@@ -77,14 +77,15 @@ record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused, List<P
                 selected.put(word, destination.get(word));
             } else if (name) {
                 boolean exists = mirror.cluster().topic(word).isPresent();
-                refused.add(new TopicResult(
-                        word,
-                        exists
-                                ? MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code()
-                                : Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
-                        exists
-                                ? "the topic does not belong to mirror " + mirror.name()
-                                : "the topic does not exist on the destination"));
+                refused.add(
+                        new TopicResult(
+                                word,
+                                exists
+                                        ? MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code()
+                                        : Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                                exists
+                                        ? "the topic does not belong to mirror " + mirror.name()
+                                        : "the topic does not exist on the destination; check its name, or start mirroring it first"));
             } else {
                 TopicSelector pattern = selector(List.of(word), exclude);
                 List<LocalTopic> matching = destination.values().stream()

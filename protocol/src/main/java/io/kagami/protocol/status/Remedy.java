@@ -95,6 +95,8 @@ public enum Remedy {
     RESTORE_PUSH_LEADER(
             "If the leader has changed, move the leadership back and recover the topic. Otherwise push it with --recreate"),
     GRANT_WRITE("Add that ACL on the source"),
+    REPAIR_OR_STOP("Fix the cause, or use kagami mirrors failover if the source is lost"),
+    MOVE_BACK("Restart them with the source as bootstrap.servers"),
     MOVE_AT_DRAIN(
             "Keep transactional producers on the source, stop them for the drain, and then start them on this cluster"),
     MOVE_DIRECT_WRITERS(

@@ -469,10 +469,11 @@ public enum StatusCode {
             "writes go to the source with the mirror's credentials, which need the ACL {operation} on topic {topic} there"),
     FORWARD_NO_AUTO_CREATION("while any topic is forwarded, this cluster creates no topic automatically"),
     FORWARD_OFF("the topic refuses writes, so producers that still use this cluster for it fail"),
+    FORWARD_IN_USE("producers on this cluster have written {records} records within the last minute", Remedy.MOVE_BACK),
     FORWARD_UNPROTECTED(
             "this cluster has no authorizer, so every client that can connect may write to the source's topic"),
     FORWARD_DENIED("the source denies the mirror's principal {operation} on {resource}", Remedy.GRANT_WRITE),
-    FORWARD_UNAVAILABLE("writes cannot be forwarded< in partition {partitions}>: {reason}"),
+    FORWARD_UNAVAILABLE("writes cannot be forwarded< in partition {partitions}>: {reason}", Remedy.REPAIR_OR_STOP),
     FORWARD_UNKNOWN("the writers of partition {partitions} are not known: {reason}"),
     FORWARD_SETTLING(
             "partition {partitions} has just begun to forward, changed its leader or missed a response; waiting for late writes"),

@@ -181,6 +181,25 @@ class ForwardTest {
     }
 
     @Test
+    void turningForwardingOffWarnsOfRecentWrites() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.newProducer(Producer.Kind.JAVA);
+            world.writeAndFlush();
+            assertThat(codes(ok(world.operator.forward(TOPIC, Permit.OFF, Permit.DRY_RUN))))
+                    .containsExactly(StatusCode.FORWARD_OFF, StatusCode.FORWARD_IN_USE);
+            assertThat(world.stage()).isEqualTo(Stage.OPEN);
+
+            world.mirror.run(61_000);
+            for (int repeat = 0; repeat < 2; repeat++) {
+                assertThat(codes(ok(world.operator.forward(TOPIC, Permit.OFF))))
+                        .containsExactly(StatusCode.FORWARD_OFF);
+                assertThat(world.stage()).isEqualTo(Stage.OFF);
+            }
+        });
+    }
+
+    @Test
     void aPauseCancelsTheDrainAndForwardingContinues() {
         ForwardWorld.simulate(world -> {
             world.forward();
