@@ -231,7 +231,8 @@ class ShellIT {
                         .awaitText("Usage: kagami mirrors " + command)
                         .awaitLine("$");
                 terminal.awaitRows(rows -> assertThat(rows)
-                        .contains("Examples:")
+                        .anyMatch(row -> row.startsWith("Examples:"))
+                        .anyMatch(row -> row.contains("  kagami mirrors " + command))
                         .first()
                         .asString()
                         .startsWith("Usage:"));
