@@ -156,8 +156,13 @@ public final class Judge {
                 if (send == null || !before.add(value)) {
                     return;
                 }
-                Send previous = last.put(send.producer(), send);
-                if (previous != null && previous.number() > send.number()) {
+                Send previous = last.get(send.producer());
+                boolean late = previous != null && previous.number() > send.number();
+                if (late && send.kind() == Op.Kind.PLAIN && send.result() == Result.UNKNOWN) {
+                    return; // without a sequence, a request that timed out can be overtaken on the next connection
+                }
+                last.put(send.producer(), send);
+                if (late) {
                     found(Kind.ORDER, "%s is behind %s, at %d of %d".formatted(send, previous, offset, partition));
                 }
             });

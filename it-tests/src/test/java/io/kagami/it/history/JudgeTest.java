@@ -20,6 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** One good history, and every anomaly planted into it. */
@@ -256,6 +257,25 @@ class JudgeTest {
         assertThat(Judge.judge(history)).as("the commit did not").isEmpty();
         logs(without(ALL, "a1"), without(VISIBLE, "a1", "t1", "t2")).accept(history);
         assertThat(Judge.judge(history)).as("nothing of it did").isEmpty();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "PLAIN, UNKNOWN, OK, false",
+        "PLAIN, OK, OK, true",
+        "PLAIN, OK, UNKNOWN, true",
+        "IDEMPOTENT, UNKNOWN, OK, true"
+    })
+    void onlyAnUnacknowledgedWriteWithoutASequenceMayBeOvertaken(
+            Op.Kind kind, Result first, Result second, boolean anomaly) {
+        List<Seen> log = seen(0, "a2", 1, "a1");
+        List<Op> history = List.of(
+                new Send("a", kind, 1, -1, 0, "a1", first, first == Result.OK ? 1 : -1, 10, 11),
+                new Send("a", kind, 2, -1, 0, "a2", second, second == Result.OK ? 0 : -1, 12, 13),
+                new Log(0, false, log, 2),
+                new Log(0, true, log, 2));
+
+        assertThat(Judge.judge(history)).extracting(Anomaly::kind).isEqualTo(anomaly ? List.of(Kind.ORDER) : List.of());
     }
 
     @Test
