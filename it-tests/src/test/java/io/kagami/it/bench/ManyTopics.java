@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -63,9 +64,9 @@ record ManyTopics(List<String> names) {
             var sends = names.stream()
                     .flatMap(topic -> IntStream.range(0, PER_TOPIC)
                             .mapToObj(p -> new ProducerRecord<byte[], byte[]>(topic, p, null, new byte[1])))
-                    .map(record -> senders.submit(() -> producer.send(record)))
+                    .map(record -> CompletableFuture.supplyAsync(() -> producer.send(record), senders))
                     .toList();
-            var acknowledgements = sends.stream().map(Fill::get).toList();
+            var acknowledgements = sends.stream().map(CompletableFuture::join).toList();
             producer.flush();
             acknowledgements.forEach(Fill::get);
         } finally {
