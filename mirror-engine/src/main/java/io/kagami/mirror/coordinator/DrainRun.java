@@ -15,6 +15,7 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;
@@ -58,6 +59,12 @@ final class DrainRun {
             Map<MirrorPartition, Drain> confirmed,
             StatusSnapshot statuses,
             Map<String, ForwardReport> forwards) {
+        /** Whether applications on the source keep a forwarded topic from switching. */
+        boolean isInUse(String topic) {
+            return forwards.containsKey(topic)
+                    && forwards.get(topic).obstacles().stream().anyMatch(ForwardedTopic::isUnmoved);
+        }
+
         List<Notice> unmoved(String topic) {
             return forwards.containsKey(topic) ? forwards.get(topic).notes() : List.of();
         }

@@ -159,7 +159,7 @@ final class StopCommands {
         long seconds = stop.request().timeoutMs() / 1000;
         result.refused()
                 .forEach((topic, reason) ->
-                        stop.add(notDrained(topic, StatusCode.NOT_DRAINED.of(seconds, reason), result.unmoved(topic))));
+                        stop.add(notDrained(topic, StatusCode.NOT_DRAINED.of(seconds, reason), result)));
         // A transactional producer may only have paused.
         result.drained().forEach(topic -> result.unmoved(topic)
                 .forEach(note -> stop.operation().warn(note.with(Notice.SUBJECTS, topic))));
@@ -177,12 +177,15 @@ final class StopCommands {
         record(stop, result.drained());
     }
 
-    private static TopicResult notDrained(String topic, Notice reason, List<Notice> unmoved) {
+    private static TopicResult notDrained(String topic, Notice reason, DrainRun.Result result) {
+        // The other causes name the applications. The message keeps them for clients that read no causes.
+        Notice summary = result.isInUse(topic) ? reason.with("reason", "applications still use the source") : reason;
         return new TopicResult(
                 topic,
                 Errors.REQUEST_TIMED_OUT.code(),
                 reason.text(),
-                Stream.concat(Stream.of(reason), unmoved.stream()).toList());
+                Stream.concat(Stream.of(summary), result.unmoved(topic).stream())
+                        .toList());
     }
 
     /** A warning if the destination's retention has deleted records that the source still had at the last fetch. */

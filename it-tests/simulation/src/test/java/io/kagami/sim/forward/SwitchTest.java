@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.fault.AimedFaults;
 import io.kagami.sim.source.WriteFault;
@@ -121,6 +122,8 @@ class SwitchTest {
             assertThat(refusal(response)).containsExactly(StatusCode.NOT_DRAINED, StatusCode.DIRECT_WRITERS);
             assertThat(response.topics().get(0).causes().get(1).values())
                     .containsEntry("producerIds", Long.toString(producerId));
+            assertThat(Notice.join(response.topics().get(0).causes()))
+                    .containsOnlyOnce(response.topics().get(0).causes().get(1).cause());
             assertThat(world.describe().directProducers()).containsExactly(producerId);
             world.requireOpen();
 
