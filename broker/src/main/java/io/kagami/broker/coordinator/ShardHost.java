@@ -99,7 +99,8 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
         // A crash or a leader change may have come between a topic's deletion and that of its offsets.
         // The published image may not include this broker's election yet, nor what the previous leader knew.
         ClusterImage image = partitions.image();
-        // A single node writes no commit stamps, so its load cannot recognize stale offsets.
+        // On a single node, the load misses stale offsets from before format 7, and those of a topic that returns with
+        // its ID.
         checkedIndex = image.brokers().singleNode() ? -1 : image.index();
         noteDeleted(image);
         return new ShardLoad(partition()::view, new ShardLoad.Reader() {
@@ -134,10 +135,11 @@ public final class ShardHost extends ShardRuntime<GroupShard, Outcome> {
         if (producer != null) {
             batch.producer(producer.id(), producer.epoch(), -1).transactional();
         }
-        List<RecordHeader> stamp = CommitStamp.headers(cluster.image());
+        ClusterImage image = cluster.image();
         for (GroupRecord record : records) {
             byte[] value = GroupRecords.value(record);
-            if (!stamp.isEmpty() && value != null && record instanceof GroupRecord.Offset) {
+            if (value != null && record instanceof GroupRecord.Offset offset) {
+                List<RecordHeader> stamp = CommitStamp.headers(offset, image);
                 batch.append(nowMs, ByteBuffer.wrap(GroupRecords.key(record)), ByteBuffer.wrap(value), stamp);
             } else {
                 batch.append(nowMs, GroupRecords.key(record), value);

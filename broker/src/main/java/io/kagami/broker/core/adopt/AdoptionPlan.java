@@ -7,6 +7,7 @@ import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.TopicImage;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -15,6 +16,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.internals.Topic;
 
 /**
  * What will be taken over, what not, and why. A topic is adopted as a whole or not at all: one without some of its partitions would
@@ -127,6 +129,9 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
                     rows.add(new Row(fileName(log.path()), 1, log.bytes(), Verdict.LEAVE, whyLeft(log)));
                 }
             }
+            // The offsets topic comes last, so that no adopted topic looks newer than its committed offsets.
+            records.sort(Comparator.comparing(record ->
+                    record instanceof TopicCreated topic && topic.name().equals(Topic.GROUP_METADATA_TOPIC_NAME)));
             if (!moves.isEmpty() && nextProducerId > state.nextProducerId()) {
                 records.add(new ProducerIdsRaised(nextProducerId));
             }

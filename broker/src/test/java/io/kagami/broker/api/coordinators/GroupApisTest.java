@@ -432,6 +432,24 @@ class GroupApisTest {
     }
 
     @Test
+    void aTopicThatIsRecreatedBeforeACrashHasNoOldOffsets() {
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            TopicImage topic = world.createTopic("t", 1);
+            world.createTopic("kept", 1);
+            world.ask(FindCoordinatorResponseData.class, find("g"), 3);
+            assertThat(commit(world, commit("g", "t", 0, 1), 8)).isEqualTo(Errors.NONE);
+            assertThat(commit(world, commit("g", "kept", 0, 2), 8)).isEqualTo(Errors.NONE);
+            world.appendFailure = new KafkaStorageException("no space");
+            world.deleteTopic(topic.id());
+            world.createTopic("t", 1);
+        }
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            assertThat(fetch(world, "g", "t")).isEqualTo(-1);
+            assertThat(fetch(world, "g", "kept")).isEqualTo(2);
+        }
+    }
+
+    @Test
     void theOffsetsOfADeletedTopicGoAlsoWhenTheyCannotBeRemovedAtOnce() {
         TopicImage topic;
         try (GroupWorld world = new GroupWorld(directory, 0)) {
