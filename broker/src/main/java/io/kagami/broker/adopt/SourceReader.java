@@ -3,21 +3,14 @@ package io.kagami.broker.adopt;
 import io.kagami.broker.cluster.ClusterReader;
 import io.kagami.broker.core.adopt.SourceCatalog;
 import io.kagami.broker.core.adopt.SourceLog;
-import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterState;
-import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.log.OffsetTable;
 import java.io.IOException;
 import java.io.Reader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Properties;
-import java.util.Set;
-import java.util.TreeMap;
 
 /** Reads the directories of a stopped Apache Kafka (KRaft) or Kagami; changes nothing in them. */
 final class SourceReader {
@@ -76,7 +69,7 @@ final class SourceReader {
             for (Path log : List.of(place, place.resolve(KAGAMI_METADATA))) {
                 if (ClusterReader.isMetadata(log)) {
                     locks.take(log);
-                    return kagami(log);
+                    return new KagamiSourceReader(log).read(directories, clean());
                 }
             }
         }
@@ -146,52 +139,6 @@ final class SourceReader {
                             + " cluster to KRaft first");
         }
         return identity;
-    }
-
-    private Source kagami(Path metadataLog) throws IOException {
-        ClusterState state = ClusterReader.read(metadataLog);
-        List<SourceLog> logs = new ArrayList<>();
-        for (Path directory : directories) {
-            logs.addAll(new LogFinder(directory, NODE_UNKNOWN, clean()).find());
-        }
-        Map<String, SourceCatalog.Topic> topics = new TreeMap<>();
-        for (TopicImage topic : state.topics().values()) {
-            List<SourceCatalog.Partition> partitions = topic.leaderEpochs().stream()
-                    .map(epoch -> new SourceCatalog.Partition(
-                            epoch, NODE_UNKNOWN, List.of(NODE_UNKNOWN), List.of(NODE_UNKNOWN)))
-                    .toList();
-            topics.put(
-                    topic.name(),
-                    new SourceCatalog.Topic(
-                            topic.name(),
-                            topic.id(),
-                            partitions,
-                            topic.configs(),
-                            topic.mirrored() ? topic.mirror() : null));
-        }
-        List<String> notes = state.mirrors().isEmpty()
-                ? List.of()
-                : List.of("Its mirrors are not adopted: "
-                        + String.join(
-                                ", ", state.mirrors().keySet().stream().sorted().toList()) + ".");
-        return new Source(
-                "Kagami",
-                directories,
-                clean(),
-                new SourceCatalog(
-                        state.clusterId(), topics, Set.of(), state.nextProducerId(), changedSettings(state), notes),
-                logs);
-    }
-
-    /** Of the broker that was there: there was one. */
-    private static Map<String, String> changedSettings(ClusterState state) {
-        Map<String, String> all = new HashMap<>(state.brokerConfigs().getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
-        state.brokerConfigs().forEach((broker, own) -> {
-            if (!broker.equals(ClusterImage.ALL_BROKERS)) {
-                all.putAll(own);
-            }
-        });
-        return all;
     }
 
     private boolean clean() {
