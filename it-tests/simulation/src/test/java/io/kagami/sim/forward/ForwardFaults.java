@@ -5,6 +5,8 @@ import static io.kagami.sim.mirror.TargetWorld.TOPIC;
 
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.sim.fault.AimedFaults;
+import io.kagami.sim.fault.Fault;
+import io.kagami.sim.fault.Faults;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
 import java.util.ArrayDeque;
@@ -32,10 +34,20 @@ final class ForwardFaults {
     /** What an isolated node has sent arrives with the next retransmission. */
     private static final int RETRANSMISSION_MS = 7_000;
 
+    private static final List<Fault> DISK_FAULTS = List.of(
+            Fault.SLOW_DISKS,
+            Fault.HUNG_DISK,
+            Fault.FULL_DISKS,
+            Fault.DISK_ERRORS,
+            Fault.CRASH_AT_DISK_CALL,
+            Fault.POWER_LOSS,
+            Fault.EMPTY_DISK);
+
     private final ForwardWorld world;
     private final Consumer<Outcome> outcomes;
     private final SplittableRandom random;
     private final AimedFaults aimed;
+    private final Faults disks;
     private final Queue<Mix.Event> armed = new ArrayDeque<>();
 
     /** Keeps writing to a silent node. Without idempotence, the source appends whatever that node forwards. */
@@ -49,6 +61,7 @@ final class ForwardFaults {
         this.outcomes = outcomes;
         this.random = world.simulated.scheduler().newRandom();
         this.aimed = new AimedFaults(world, random);
+        this.disks = new Faults(world.simulated, Set.copyOf(DISK_FAULTS));
         this.stale = world.newProducer(Producer.Kind.NOT_IDEMPOTENT, 2_000);
         world.target.faults = this::onRequest;
     }
@@ -94,6 +107,10 @@ final class ForwardFaults {
     /** Waits for the faults that have started, and drops the others. */
     void end() {
         armed.clear();
+        disks.end();
+        if (disks.budget().damaged().isPresent()) {
+            outcomes.accept(Outcome.DAMAGED_DISK);
+        }
         aimed.awaitEnd();
     }
 
@@ -164,6 +181,10 @@ final class ForwardFaults {
                     depose(node, partition);
                     aimed.beside(new Object(), () -> world.simulated.sleep(RETRANSMISSION_MS));
                 });
+            case DISK_FAULT -> {
+                disks.start(Mix.pick(random, DISK_FAULTS));
+                yield WriteFault.NONE;
+            }
             case QUORUM_CUT -> aimed.cutFromQuorum(node, () -> depose(node, partition));
             default -> writeFault(event);
         };

@@ -41,6 +41,8 @@ record Mix(
         STOP,
         PROCESS_PAUSE,
         ISOLATION,
+        /** A slow, hung, full or failing disk. In a cluster, also one that loses data. */
+        DISK_FAULT,
         LEADER_MOVE,
         /** The node loses the other nodes, but still reaches the clients and the source. */
         QUORUM_CUT
@@ -53,6 +55,10 @@ record Mix(
                 Event.LOST_RESPONSE,
                 Event.LATE_WRITE,
                 Event.SOURCE_ELECTION,
+                Event.DISK_FAULT,
+                Event.DISK_FAULT,
+                Event.DISK_FAULT,
+                Event.DISK_FAULT,
                 Event.LEADER_MOVE,
                 Event.QUORUM_CUT,
                 Event.QUORUM_CUT));

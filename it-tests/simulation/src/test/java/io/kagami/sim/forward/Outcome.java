@@ -11,6 +11,8 @@ enum Outcome {
     /** Such a leader got a write after a drain of which it knew nothing. */
     DRAIN_WITHOUT_LEADER,
     KILL_DURING_SWITCH,
+    /** A node had lost data, and had not recovered when the drain or failover ended. */
+    DAMAGED_DISK,
     /** Forwarding was closed and then opened again. */
     REOPENED,
     /** A forwarded batch was sent again after the stop, and was recognized. */
