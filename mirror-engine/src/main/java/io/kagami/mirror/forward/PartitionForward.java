@@ -31,6 +31,9 @@ final class PartitionForward {
     /** Covers a deposed leader's lease, and the way of its last request. */
     private static final long FENCE_MS = ForwardContext.LEASE_MS + 4_000;
 
+    /** The clients' default {@code request.timeout.ms}, after which they give up on the previous leader. */
+    private static final long NEW_LEADER_MS = 30_000;
+
     private static final long TROUBLE_SHOWN_MS = 10_000;
     private static final int IDLE_QUEUES_MAX = 1_000;
 
@@ -53,6 +56,7 @@ final class PartitionForward {
     private final MirrorPartition id;
     private final int electedEpoch;
     private final int namespace;
+    private final long newLeaderUntilMs;
     private final CopyHealth health;
     private final RecentWriters writers;
 
@@ -77,6 +81,8 @@ final class PartitionForward {
         this.id = id;
         this.electedEpoch = mirror.leadership().electedEpoch(id);
         this.namespace = namespace;
+        // After the stop, any write may create this object, long after the election.
+        this.newLeaderUntilMs = context.nowMs() + (isForwarded() ? NEW_LEADER_MS : 0);
         this.fenceMs = context.nowMs() + FENCE_MS;
         this.writers = new RecentWriters(this::isOwn, fenceMs - Drain.STILL_MS);
         this.health = new CopyHealth(context, id, batches -> {
@@ -99,6 +105,10 @@ final class PartitionForward {
                         && mirror.leadership().electedEpoch(id) == electedEpoch
                 ? topic
                 : null;
+    }
+
+    boolean hasNewLeader() {
+        return context.nowMs() < newLeaderUntilMs;
     }
 
     boolean isCurrent() {

@@ -59,7 +59,11 @@ final class ProducerQueue {
         PendingWrite write = PendingWrite.of(client, this, usedAtMs);
         if (write.isIdempotent()
                 && !gate.admit(
-                        write.epoch(), write.sequence(), write.records(), partition.stored(write.producerId()))) {
+                        write.epoch(),
+                        write.sequence(),
+                        write.records(),
+                        partition.stored(write.producerId()),
+                        partition.hasNewLeader())) {
             refuse(write, ClientWrite.NOT_SENT, "the producer's previous batch has not been written");
         } else if (!client.fits() && partition.route() != Route.LOCAL) {
             refuse(write, ClientWrite.NOT_SENT, "too many writes are waiting for the source");

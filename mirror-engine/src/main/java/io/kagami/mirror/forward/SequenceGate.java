@@ -16,8 +16,11 @@ final class SequenceGate {
     private int next;
     private int refused = ProducerEntry.NO_SEQUENCE;
 
-    /** @param stored the producer's state in this cluster's log, which has all acknowledged batches */
-    boolean admit(short batchEpoch, int first, int count, ProducerEntry stored) {
+    /**
+     * @param stored the producer's state in this cluster's log, which has all acknowledged batches
+     * @param newLeader whether the client may still await a previous leader's response to its first batch, so that a retry proves no gap
+     */
+    boolean admit(short batchEpoch, int first, int count, ProducerEntry stored, boolean newLeader) {
         if (batchEpoch < epoch) {
             return true; // the log fences it
         }
@@ -28,7 +31,8 @@ final class SequenceGate {
         }
         boolean follows = isAtMost(first, next)
                 || (stored.epoch() == epoch && isAtMost(first, ProducerEntry.plus(stored.lastSequence(), 1)));
-        if (!follows && first != refused) {
+        boolean realGap = first == refused && !(newLeader && stored.epoch() == ProducerEntry.NO_EPOCH);
+        if (!follows && !realGap) {
             refused = refused >= 0 && isAtMost(refused, first) ? refused : first;
             return false;
         }

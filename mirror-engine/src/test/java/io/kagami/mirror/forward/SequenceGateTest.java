@@ -36,7 +36,7 @@ class SequenceGateTest {
                 continue;
             }
             int sequence = Integer.parseInt(step.substring(1));
-            assertThat(gate.admit(epoch, sequence, 1, stored)).as(step).isEqualTo(step.charAt(0) != '-');
+            assertThat(gate.admit(epoch, sequence, 1, stored, false)).as(step).isEqualTo(step.charAt(0) != '-');
             if (step.charAt(0) == '!') {
                 gate.onFailed(epoch, sequence);
             }

@@ -55,7 +55,7 @@ class ForwardMutantsTest {
                     Set.of(Invariant.RETRIABLE_ERRORS, Invariant.EXACTLY_ONCE),
                     1,
                     world -> ForwardTest.failFirstBatch(world, WriteFault.REJECTED),
-                    Mutant.edit("mirror/forward/SequenceGate", "!follows && first != refused", "false")));
+                    Mutant.edit("mirror/forward/SequenceGate", "!follows && !realGap", "false")));
 
     private static Mutant mutant(
             String name, Set<Invariant> expected, int nodes, Consumer<ForwardWorld> scenario, Mutant.Edit edit) {

@@ -13,9 +13,9 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.source.WriteFault;
+import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
@@ -73,20 +73,62 @@ class ForwardTest {
         ForwardWorld.simulate(world -> {
             world.forward();
             ok(world.operator.stop(TOPIC));
-            IntFunction<Long> write = sequence -> world.applications.records.produce(
-                    new TopicPartition(TOPIC, 0),
-                    null,
-                    MemoryRecords.withIdempotentRecords(
-                            Compression.NONE,
-                            7,
-                            (short) 0,
-                            sequence,
-                            new SimpleRecord(world.source.env.wallMs(), new byte[1])));
             long end = world.applications.produce(TOPIC, 0) + 1;
-            assertRefused(world, Errors.NOT_ENOUGH_REPLICAS, () -> assertThat(write.apply(1))
-                    .isNull());
-            assertThat(List.of(write.apply(0), write.apply(1))).containsExactly(end, end + 1);
+            assertHeldBack(world, 1);
+            assertThat(List.of(write(world, 0), write(world, 1))).containsExactly(end, end + 1);
         });
+    }
+
+    @Test
+    void retriesDoNotOvertakeAFirstBatchOnThePreviousLeader() {
+        ForwardWorld.simulate(3, world -> {
+            world.forward();
+            world.mirror.run(30_000);
+            Node previous =
+                    world.simulated.node(world.mirror.topic(TOPIC).partition(0).leader());
+            previous.stop().join();
+            world.mirror.run(1_000);
+            world.applications.client.refresh();
+            long end = world.log(0).end;
+            for (int retry = 0; retry < 5; retry++) {
+                assertHeldBack(world, 1);
+                world.mirror.run(5_000);
+            }
+            assertThat(List.of(write(world, 0), write(world, 1))).containsExactly(end, end + 1);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aProducerWithoutStateMayContinueItsSequence(boolean afterFailover) {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.mirror.run(30_000);
+            if (afterFailover) {
+                ok(world.operator.stop(TOPIC));
+                world.mirror.run(5_000);
+            }
+            long end = world.applications.produce(TOPIC, 0) + 1;
+            assertHeldBack(world, 40);
+            assertThat(write(world, 40)).isEqualTo(end);
+        });
+    }
+
+    private static void assertHeldBack(ForwardWorld world, int sequence) {
+        assertRefused(world, Errors.NOT_ENOUGH_REPLICAS, () -> write(world, sequence));
+    }
+
+    /** One attempt of an idempotent producer. Returns the offset. */
+    private static long write(ForwardWorld world, int sequence) {
+        return world.applications.records.produce(
+                new TopicPartition(TOPIC, 0),
+                null,
+                MemoryRecords.withIdempotentRecords(
+                        Compression.NONE,
+                        7,
+                        (short) 0,
+                        sequence,
+                        new SimpleRecord(world.source.env.wallMs(), new byte[1])));
     }
 
     @Test
