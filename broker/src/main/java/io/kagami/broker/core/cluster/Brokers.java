@@ -88,6 +88,11 @@ public final class Brokers {
         return metadataVersion > Registration.VERSION_4;
     }
 
+    /** Whether every node has metadata version 6, and so knows the records, ledger kinds and rules of format version 8. */
+    public boolean hasFormat8() {
+        return metadataVersion > Registration.VERSION_5;
+    }
+
     /** Whether the nodes differ at most in what changes while they run, so that every {@link ReplicationPolicy} is the same. */
     public boolean sameRegistrations(Brokers other) {
         return nodes.size() == other.nodes.size()

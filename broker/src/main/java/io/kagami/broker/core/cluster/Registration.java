@@ -24,7 +24,7 @@ public record Registration(
         boolean uncleanElection,
         int version) {
     /** The metadata version of this release. */
-    public static final int VERSION = 5;
+    public static final int VERSION = 6;
 
     /** The first version with registrations and assignments. Its mirrors need a cluster of one node. */
     static final int VERSION_2 = 2;
@@ -34,6 +34,8 @@ public record Registration(
 
     /** It has no directory stamps and no lost replicas, and its internal topics need two in-sync replicas. */
     static final int VERSION_4 = 4;
+    /** That of format version 7. */
+    static final int VERSION_5 = 5;
 
     public record Endpoint(String host, int port) {}
 
