@@ -55,7 +55,7 @@
     <archunit.version>1.4.1</archunit.version>
     <testcontainers.version>2.0.5</testcontainers.version>
     <errorprone.version>2.42.0</errorprone.version>
-    <palantir.version>2.67.0</palantir.version>
+    <palantir.version>2.71.0</palantir.version>
 
     <!-- Checks for libraries that Kagami does not use, such as Android, AutoValue, Guava, Guice, Joda, JUnit 4, Mockito, Protobuf and Truth.
          They can find nothing, but each one inspects every call. -->

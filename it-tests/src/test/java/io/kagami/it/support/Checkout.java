@@ -41,7 +41,7 @@ public final class Checkout {
 
     /** Compiled main classes of a module. */
     public static Path classes(String module) {
-        return root().resolve(module).resolve("target/classes");
+        return root().resolve(module).resolve(System.getProperty("kagami.classes", "target/classes"));
     }
 
     /** A directory for what tests write, below the build directory. */

@@ -1,0 +1,73 @@
+"""The modules, class paths and flags that the poms define."""
+import functools
+import hashlib
+import re
+import subprocess
+import sys
+from pathlib import Path
+from xml.etree import ElementTree
+
+TOOLS = Path(".ci/quick")
+OUTPUT = "target/quick"
+
+
+@functools.cache
+def pom(module):
+    return ElementTree.fromstring(re.sub(r' xmlns="[^"]*"', "", Path(module, "pom.xml").read_text("utf-8")))
+
+
+def modules():
+    """In dependency order."""
+    return [Path(each.text) for each in pom(".").findall("modules/module") if Path(each.text).is_dir()]
+
+
+def expand(module, text, overrides=()):
+    values = {each.tag: each.text or "" for where in (".", module) for each in pom(where).findall("properties/*")}
+    for profile in pom(module).findall("profiles/profile"):
+        required = profile.findtext("activation/file/exists")
+        if required and Path(required).exists():
+            values.update((each.tag, each.text) for each in profile.findall("properties/*"))
+    values.update({
+        "project.version": pom(".").findtext("version"),
+        "project.build.directory": OUTPUT,
+        "project.build.finalName": module.name,
+        "maven.multiModuleProjectDirectory": str(Path.cwd()),
+        "surefire.forkNumber": "1",
+    })
+    values.update(overrides)
+    return re.sub(r"\$\{(.+?)}", lambda match: expand(module, values[match[1]], overrides), text)
+
+
+def digest(*parts):
+    return hashlib.sha256("\0".join(parts).encode()).hexdigest()
+
+
+def resolve():
+    """Has Maven list the dependencies, unless the poms are unchanged and the jars are still there."""
+    projects = [*modules(), TOOLS]
+    key = digest(*(Path(each, "pom.xml").read_text("utf-8") for each in [".", *projects]))
+    stamp = Path(OUTPUT, "resolved")
+    if stamp.exists() and stamp.read_text() == key and all(
+            (each / OUTPUT / "dependencies").exists() and all(map(Path.exists, jars(each))) for each in projects):
+        return
+    print("Resolving dependencies", file=sys.stderr)
+    command = ["mvn", "-B", "-q", "-DoutputAbsoluteArtifactFilename", f"-DoutputFile={OUTPUT}/dependencies"]
+    # Maven resolves a module of the same build only after its compile phase.
+    skipped = ["compile", "-Dmaven.main.skip", "-Dmaven.resources.skip", "-Denforcer.skip", "-pl", "!:format-check"]
+    for arguments in (skipped, ["-f", TOOLS]):
+        if subprocess.call([*command, *arguments, "dependency:list"]):
+            sys.exit(1)
+    stamp.write_text(key)
+
+
+def dependencies(module, scopes):
+    listing = (module / OUTPUT / "dependencies").read_text()
+    return re.findall(rf"([\w.-]+):([\w.-]+):\S+:(?:{scopes}):(.+?(?:\.jar|/classes))\b", listing)
+
+
+def jars(module, scopes=r"\w+"):
+    return [Path(path) for group, _, path in dependencies(module, scopes) if group != "io.kagami"]
+
+
+def upstream(module, scopes=r"\w+"):
+    return [Path(artifact) for group, artifact, _ in dependencies(module, scopes) if group == "io.kagami"]
