@@ -1,0 +1,13 @@
+package io.kagami.broker.repair;
+
+import io.kagami.log.clean.Pace;
+import java.nio.file.Path;
+import java.util.List;
+
+/** Verifies files that belong to no segment, and rewrites the damaged ones from memory. It blocks the calling thread. */
+public interface FileScrub {
+    /** @param unrepaired the files that could not be read or rewritten */
+    record Result(List<Path> repaired, List<Path> unrepaired) {}
+
+    Result run(Pace pace) throws Pace.Stopped;
+}

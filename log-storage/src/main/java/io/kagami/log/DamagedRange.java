@@ -1,0 +1,27 @@
+package io.kagami.log;
+
+/**
+ * Offsets of which a log has no intact batches.
+ *
+ * @param affectedOffset at most {@code startOffset}; lower if the range may have held the only evidence of a transaction's outcome, in which
+ *     case that transaction counts as aborted
+ */
+public record DamagedRange(long startOffset, long endOffset, long affectedOffset, State state) {
+    /** The names are stored. */
+    public enum State {
+        /** An intact copy may exist. Reads of the range fail, so that no client skips it. */
+        PENDING,
+        /** No intact copy exists. Reads skip the range. */
+        LOST,
+        /** As {@link #LOST}, and the loss ledger has the range. */
+        RECORDED
+    }
+
+    DamagedRange in(State next) {
+        return new DamagedRange(startOffset, endOffset, affectedOffset, next);
+    }
+
+    boolean overlaps(long from, long to) {
+        return startOffset < to && from < endOffset;
+    }
+}
