@@ -117,7 +117,7 @@ final class FutureLog {
             while (copy.segment.size() < limit) {
                 pace.spent(append(copy, limit));
             }
-            copy.segment.replaceAborted(copy.source.aborted().entries());
+            copy.segment.copyAbortedFrom(copy.source);
             if (sealed) {
                 copy.segment.seal();
                 copy.segment.force();

@@ -7,11 +7,9 @@ import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.Round;
 import io.kagami.log.clean.core.DirtyRange;
 import io.kagami.log.clean.core.SegmentFacts;
-import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentList;
 import java.io.IOException;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -115,8 +113,6 @@ final class LogCleaning {
             return null;
         }
         SegmentList list = view.segments();
-        List<Aborted> aborted = new ArrayList<>();
-        list.all().forEach(segment -> aborted.addAll(segment.aborted().entries()));
         List<SegmentFacts> facts = view.facts();
         Set<Long> producers = log.producers().ids();
         return new Taken(
@@ -127,7 +123,7 @@ final class LogCleaning {
                         list.first(list.count() - 1).all(),
                         facts.subList(0, facts.size() - 1),
                         dirty,
-                        aborted,
+                        list,
                         producers,
                         chain.settings(),
                         options.segmentBytes(),

@@ -220,7 +220,7 @@ final class LogLoader implements SegmentLoad.Sink {
                 }
             }
             long aborted = segments.stream()
-                    .mapToLong(segment -> segment.aborted().entries().size())
+                    .mapToLong(segment -> segment.aborted().count())
                     .sum();
             boolean doubtful = segments.isEmpty()
                     || end < start

@@ -46,8 +46,17 @@ public interface LogView {
     /** The first batch whose largest timestamp is at least {@code timestampMs}; the caller finds the record in it. */
     Optional<LogSlice> batchAtOrAfter(long timestampMs);
 
-    /** Aborted transactions that overlap {@code [fromOffset, toOffset)}, ascending by first offset. */
+    /** Aborted transactions that overlap {@code [fromOffset, toOffset)}, ascending by first offset. Reads from disk. */
     List<AbortedTxn> abortedIn(long fromOffset, long toOffset);
+
+    /** The first {@code countMax} of them, for a range that may have more than the heap can hold. */
+    List<AbortedTxn> abortedIn(long fromOffset, long toOffset, int countMax);
+
+    /** Those that overlap an open slice of this view, so that no abort marker in it names a producer that is not listed. */
+    List<AbortedTxn> abortedIn(LogSlice slice);
+
+    /** The number of entries in the transaction indexes. Reads no file. */
+    long abortedCount();
 
     /** Leader epoch of the batch that holds this offset, from the epoch history; -1 when unknown. */
     int epochAt(long offset);

@@ -209,6 +209,21 @@ final class OfflineLog implements PartitionLog, LogView {
     }
 
     @Override
+    public long abortedCount() {
+        return 0;
+    }
+
+    @Override
+    public List<AbortedTxn> abortedIn(LogSlice slice) {
+        throw refusal();
+    }
+
+    @Override
+    public List<AbortedTxn> abortedIn(long fromOffset, long toOffset, int countMax) {
+        throw refusal();
+    }
+
+    @Override
     public List<AbortedTxn> abortedIn(long fromOffset, long toOffset) {
         throw refusal();
     }

@@ -2,7 +2,6 @@ package io.kagami.log;
 
 import io.kagami.log.OffsetJournal.Change;
 import io.kagami.log.disk.Disk;
-import io.kagami.log.segment.SegmentList;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -226,7 +225,7 @@ final class OffsetFiles implements RecoveryPoint.Written {
             starts.put(name, open ? ((SegmentedLog) log).recovery().startToWrite() : startOffset(name));
             cleaned.put(name, open ? ((SegmentedLog) log).cleanedTo() : cleanedTo(name));
             unbroken.put(name, open ? unbrokenFrom((SegmentedLog) log) : unbrokenFrom(name));
-            aborted.put(name, open ? abortedCount((SegmentedLog) log) : abortedCount(name));
+            aborted.put(name, open ? log.view().abortedCount() : abortedCount(name));
         }
         expected.removeAll(points.keySet());
         for (LogName name : expected) {
@@ -265,15 +264,6 @@ final class OffsetFiles implements RecoveryPoint.Written {
     synchronized long unbrokenFrom(SegmentedLog log) {
         long first = log.view().segments().get(0).baseOffset();
         return Math.max(first, unbrokenWhenLoaded.getOrDefault(log.name(), 0L));
-    }
-
-    private static long abortedCount(SegmentedLog log) {
-        SegmentList segments = log.view().segments();
-        long count = 0;
-        for (int i = 0; i < segments.count(); i++) {
-            count += segments.get(i).aborted().entries().size();
-        }
-        return count;
     }
 
     private void write(String file, Map<LogName, Long> offsets) throws IOException {

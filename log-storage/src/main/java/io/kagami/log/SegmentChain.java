@@ -1,9 +1,9 @@
 package io.kagami.log;
 
 import io.kagami.log.core.BatchHeader;
-import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.core.ScarceFiles;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.segment.AbortedCursor;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
 import io.kagami.log.segment.Segment;
@@ -14,9 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -175,11 +173,16 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
     private long cut(Segment old, long newEnd, int index, long nowMs) throws IOException {
         BatchScan found = old.find(newEnd, old.size(), BatchScan.threadWindow());
         int bytes = found == null ? old.size() : (int) found.position();
-        Map<Long, Aborted> byMarker = new HashMap<>();
-        old.aborted().entries().forEach(entry -> byMarker.put(entry.lastOffset(), entry));
-        old.cutTo(bytes);
-        SegmentLoad load = new SegmentLoad(disk, directory, settings, batch -> byMarker.get(batch.lastOffset()), nowMs);
-        SegmentLoad.Loaded loaded = load.load(old.baseOffset(), 0, new SegmentLoad.Mode(false, false, true));
+        AbortedCursor byMarker = new AbortedCursor(old);
+        SegmentLoad load = new SegmentLoad(disk, directory, settings, batch -> byMarker.at(batch.lastOffset()), nowMs);
+        SegmentLoad.Loaded loaded;
+        old.requireLease(); // The cursor could not reopen a truncated segment.
+        try {
+            old.cutTo(bytes);
+            loaded = load.load(old.baseOffset(), 0, new SegmentLoad.Mode(false, false, true));
+        } finally {
+            old.release();
+        }
         use(segments.first(index).plus(loaded.segment()));
         old.close();
         directoryChanged = true;

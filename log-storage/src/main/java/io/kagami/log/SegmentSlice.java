@@ -24,6 +24,10 @@ final class SegmentSlice implements LogSlice {
         this.firstBatchOffset = firstBatchOffset;
     }
 
+    Segment segment() {
+        return segment;
+    }
+
     @Override
     public FileChannel channel() {
         return channel;

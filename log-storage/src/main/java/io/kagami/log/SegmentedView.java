@@ -6,15 +6,15 @@ import io.kagami.log.clean.core.SegmentFacts;
 import io.kagami.log.core.EpochHistory;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.FileReason;
-import io.kagami.log.index.Search;
+import io.kagami.log.segment.AbortedSearch;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.Segment;
+import io.kagami.log.segment.SegmentGone;
 import io.kagami.log.segment.SegmentList;
 import io.kagami.log.segment.TimeMark;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -287,26 +287,48 @@ final class SegmentedView implements LogView {
 
     @Override
     public List<AbortedTxn> abortedIn(long fromOffset, long toOffset) {
-        List<AbortedTxn> found = new ArrayList<>();
-        for (int i = segments.floor(fromOffset); i < segments.count(); i++) {
-            List<Aborted> entries = segments.get(i).aborted().entries();
-            for (Aborted entry : entries.subList(firstEndingAt(entries, fromOffset), entries.size())) {
-                if (entry.firstOffset() < toOffset) {
-                    found.add(new AbortedTxn(entry.producerId(), entry.firstOffset(), entry.lastOffset()));
-                }
-                if (entry.lastStableOffset() >= toOffset) {
-                    found.sort(Comparator.comparingLong(AbortedTxn::firstOffset));
-                    return found; // all that is aborted later began above
-                }
-            }
-        }
-        found.sort(Comparator.comparingLong(AbortedTxn::firstOffset));
-        return found;
+        return abortedIn(fromOffset, toOffset, Integer.MAX_VALUE);
     }
 
-    /** Entries are in the order of their markers: the first whose marker is at or above the offset. */
-    private static int firstEndingAt(List<Aborted> entries, long offset) {
-        return Search.firstAbove(entries.size(), index -> entries.get(index).lastOffset(), offset - 1);
+    @Override
+    public List<AbortedTxn> abortedIn(long fromOffset, long toOffset, int countMax) {
+        try {
+            List<AbortedTxn> found = new ArrayList<>();
+            for (Aborted entry : AbortedSearch.overlapping(segments, fromOffset, toOffset, countMax)) {
+                found.add(new AbortedTxn(entry.producerId(), entry.firstOffset(), entry.lastOffset()));
+            }
+            return found;
+        } catch (SegmentGone e) {
+            throw new StaleViewException(name, e);
+        } catch (IOException e) {
+            throw failed(e);
+        }
+    }
+
+    @Override
+    public List<AbortedTxn> abortedIn(LogSlice slice) {
+        long fromOffset = slice.firstBatchOffset();
+        if (!AbortedSearch.hasMarkerFrom(segments, fromOffset)) {
+            return List.of();
+        }
+        int from = (int) slice.position();
+        try {
+            Segment segment = ((SegmentSlice) slice).segment();
+            return abortedIn(fromOffset, segment.endOffsetOf(from, from + slice.sizeInBytes(), WINDOW.get()));
+        } catch (SegmentGone e) {
+            throw new StaleViewException(name, e);
+        } catch (IOException | InternalError e) {
+            throw failed(e);
+        }
+    }
+
+    @Override
+    public long abortedCount() {
+        long count = 0;
+        for (int i = 0; i < segments.count(); i++) {
+            count += segments.get(i).aborted().count();
+        }
+        return count;
     }
 
     @Override

@@ -4,6 +4,10 @@ package io.kagami.log;
 public final class StaleViewException extends IllegalArgumentException {
     private static final long serialVersionUID = 1L;
 
+    StaleViewException(LogName log, Throwable cause) {
+        super("this view of " + log + " is outdated: " + cause.getMessage(), cause);
+    }
+
     StaleViewException(LogName log, long baseOffset) {
         super("the segment with base offset " + baseOffset + " of " + log + " was removed during the read");
     }

@@ -4,7 +4,6 @@ import io.kagami.broker.net.RequestObserver;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
-import io.kagami.log.AbortedMemory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.ProducerMemory;
 import io.kagami.protocol.Api;
@@ -74,9 +73,10 @@ public final class Meters implements RequestObserver {
                 .register(registry);
         FunctionCounter.builder("kagami.producer.state.evictions", producers, ProducerMemory::evictions)
                 .register(registry);
-        Gauge.builder("kagami.aborted.index.entries", AbortedMemory.PROCESS, AbortedMemory::used)
+        Gauge.builder("kagami.aborted.index.entries", table, Meters::abortedCount)
                 .register(registry);
-        Gauge.builder("kagami.aborted.index.limit.entries", AbortedMemory.PROCESS, AbortedMemory::limit)
+        // There is no limit. Existing alerts that divide by this gauge must stay valid and silent.
+        Gauge.builder("kagami.aborted.index.limit.entries", () -> Long.MAX_VALUE)
                 .register(registry);
         Gauge.builder("kagami.fetches.waiting", table, PartitionTable::waiting).register(registry);
         Gauge.builder("kagami.partition.loop.queue", loops, PartitionLoops::queued)
@@ -116,6 +116,13 @@ public final class Meters implements RequestObserver {
     }
 
     /** An offline partition may have no log to measure; the gauge of offline partitions tells. */
+    private static double abortedCount(PartitionTable table) {
+        return table.all().stream()
+                .filter(Partition::readable)
+                .mapToDouble(each -> each.view().abortedCount())
+                .sum();
+    }
+
     private static double logBytes(PartitionTable table) {
         return table.all().stream()
                 .filter(Partition::readable)

@@ -7,7 +7,6 @@ import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.core.replication.Watermarks;
-import io.kagami.log.AbortedMemory;
 import io.kagami.log.Appended;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
@@ -331,7 +330,6 @@ final class LocalPartition implements Replica {
                 if (!precondition.getAsBoolean()) {
                     return null;
                 }
-                refuseTransactionWithoutMemory(batches);
                 Appended appended = space.produce(this, log, batches, leaderEpoch);
                 announceAppend();
                 return appended;
@@ -397,21 +395,6 @@ final class LocalPartition implements Replica {
                     + mirror + ". Stop mirroring it to write to it.");
         }
         refuseUnlessLeader();
-    }
-
-    /** Open transactions can still end, and internal topics lose their aborted ones to compaction. */
-    private void refuseTransactionWithoutMemory(ByteBuffer batches) {
-        AbortedMemory memory = AbortedMemory.PROCESS;
-        int at = batches.position();
-        if (memory.used() >= memory.limit()
-                && BatchHeader.transactional(batches, at)
-                && !BatchHeader.control(batches, at)
-                && !OwnTopics.contains(topic)
-                && !log.producers().hasBegun(batches, at)) {
-            throw new KafkaStorageException("The logs of this broker have " + memory.used()
-                    + " aborted transactions, which is all that its heap allows, so no transaction can begin."
-                    + " Delete old records of the topics that have them, or raise the heap.");
-        }
     }
 
     private void refuseUnlessLeader() {

@@ -9,7 +9,6 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.TopicsOnlyImage;
 import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.partition.Partition.Mode;
-import io.kagami.log.AbortedMemory;
 import io.kagami.log.Appended;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
@@ -43,14 +42,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.apache.kafka.common.Uuid;
-import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
-import org.apache.kafka.common.record.internal.ControlRecordType;
-import org.apache.kafka.common.record.internal.EndTransactionMarker;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -480,39 +473,5 @@ class PartitionTableTest {
             return CompletableFuture.completedFuture(image);
         }));
         return raised;
-    }
-
-    @Test
-    void noTransactionBeginsWhileAbortedOnesFillTheirPartOfTheHeap() throws Exception {
-        AbortedMemory memory = AbortedMemory.PROCESS;
-        long before = memory.used();
-        apply(image.with(topic(ID, null, null, 0)));
-        get(partition(0).append(transactional(7, 0)));
-
-        memory.add(memory.limit());
-        try {
-            assertThatThrownBy(() -> get(partition(0).append(transactional(8, 0))))
-                    .hasCauseInstanceOf(KafkaStorageException.class);
-            get(partition(0).append(batch(0, 0)));
-            get(partition(0).append(transactional(7, 1)));
-            EndTransactionMarker abort = new EndTransactionMarker(ControlRecordType.ABORT, 0);
-            get(partition(0)
-                    .append(MemoryRecords.withEndTransactionMarker(7, (short) 0, abort)
-                            .buffer()));
-        } finally {
-            memory.add(-memory.limit());
-        }
-
-        assertThat(memory.used()).isEqualTo(before + 1);
-        get(partition(0).append(transactional(8, 0)));
-        loops.close();
-        logs.close();
-        assertThat(memory.used()).isEqualTo(before);
-    }
-
-    private static ByteBuffer transactional(long producerId, int sequence) {
-        return MemoryRecords.withTransactionalRecords(
-                        Compression.NONE, producerId, (short) 0, sequence, new SimpleRecord(1000, new byte[1]))
-                .buffer();
     }
 }

@@ -14,13 +14,13 @@ import io.kagami.log.core.ControlRecord;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.index.OffsetIndex;
 import io.kagami.log.index.TimeIndex;
+import io.kagami.log.segment.AbortedCursor;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentGone;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
@@ -78,6 +78,7 @@ public final class Compactor {
         private final BatchReader reader;
         private final ByteBuffer writeBuffer;
         private Map<Long, ProducerEnd> producers = Map.of();
+        private AbortedFeed aborts;
         private long to;
         private long roundEnd;
         private boolean full;
@@ -107,13 +108,9 @@ public final class Compactor {
             int entriesMax =
                     round.settings().indexBytesMax() / Math.max(OffsetIndex.ENTRY_BYTES, TimeIndex.ENTRY_BYTES);
             List<Group> groups = SegmentGroups.of(round.facts().subList(0, below), round.segmentBytes(), entriesMax);
-            Survivors survivors = new Survivors(
-                    last,
-                    roundEnd,
-                    producers,
-                    new TransactionSweep(round.aborted(), round.facts().get(0).baseOffset()),
-                    round.nowMs(),
-                    round.deleteRetentionMs());
+            aborts = new AbortedFeed(round.segments(), round.facts().get(0).baseOffset());
+            Survivors survivors =
+                    new Survivors(last, roundEnd, producers, aborts.sweep(), round.nowMs(), round.deleteRetentionMs());
             for (Group group : groups) {
                 if (!clean(group, survivors)) {
                     return Cleaned.logChanged();
@@ -158,13 +155,12 @@ public final class Compactor {
         /** Fills the map from the first dirty offset on; {@code roundEnd} is where it is no longer complete. */
         private void noteKeys() throws IOException, CleaningFailed, Pace.Stopped {
             long from = round.dirty().firstDirtyOffset();
-            TransactionSweep sweep = null;
             roundEnd = from;
             for (int i = 0; i < round.facts().size() && !full; i++) {
                 SegmentFacts facts = round.facts().get(i);
                 if (facts.endOffset() > from && facts.baseOffset() < to) {
-                    sweep = sweep == null ? new TransactionSweep(round.aborted(), facts.baseOffset()) : sweep;
-                    noteKeys(round.sealed().get(i), sweep, from, to);
+                    aborts = aborts == null ? new AbortedFeed(round.segments(), facts.baseOffset()) : aborts;
+                    noteKeys(round.sealed().get(i), aborts.sweep(), from, to);
                     if (!full) {
                         roundEnd = Math.min(to, facts.endOffset());
                     }
@@ -182,6 +178,7 @@ public final class Compactor {
                 if (!begins) {
                     return;
                 }
+                aborts.advanceTo(BatchHeader.lastOffset(buf, reader.at()));
                 boolean skipped = BatchHeader.control(buf, reader.at());
                 if (skipped) {
                     sweep.onControl(buf, reader.at(), reader.controlType());
@@ -247,12 +244,14 @@ public final class Compactor {
         private void copy(
                 Segment source, boolean lastSource, Survivors survivors, CleanedWriter writer, Segment cleaned)
                 throws IOException, CleaningFailed, Pace.Stopped {
-            Map<Long, Aborted> byMarker = new HashMap<>();
-            source.aborted().entries().forEach(entry -> byMarker.put(entry.lastOffset(), entry));
+            AbortedCursor byMarker = new AbortedCursor(source);
             reader.open(source, 0);
             while (reader.next()) {
                 ByteBuffer buf = reader.buffer();
                 int controlType = reader.controlType();
+                if (BatchHeader.baseOffset(buf, reader.at()) < roundEnd) { // Later batches bypass the sweep.
+                    aborts.advanceTo(BatchHeader.lastOffset(buf, reader.at()));
+                }
                 if (survivors.begin(buf, reader.at(), controlType, lastSource && reader.lastOfSegment())) {
                     read((offset, key, hasValue) -> {
                         keyless += key == null && offset < roundEnd ? 1 : 0;
@@ -267,7 +266,7 @@ public final class Compactor {
                 if (lastSource && reader.lastOfSegment() && endsEarly(result)) {
                     writer.add(EmptyBatch.of(buf, reader.at())); // the segments are to meet without a gap
                 }
-                Aborted aborted = byMarker.get(BatchHeader.lastOffset(buf, reader.at()));
+                Aborted aborted = byMarker.at(BatchHeader.lastOffset(buf, reader.at()));
                 if (aborted != null && controlType == ControlRecord.ABORT && BatchHeader.recordCount(result, 0) > 0) {
                     cleaned.appendAborted(aborted);
                 }

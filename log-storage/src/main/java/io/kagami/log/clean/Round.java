@@ -2,13 +2,12 @@ package io.kagami.log.clean;
 
 import io.kagami.log.clean.core.DirtyRange;
 import io.kagami.log.clean.core.SegmentFacts;
-import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.segment.Segment;
+import io.kagami.log.segment.SegmentList;
 import io.kagami.log.segment.SegmentSettings;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.Collection;
 import java.util.List;
 import java.util.Set;
 
@@ -17,7 +16,7 @@ import java.util.Set;
  *
  * @param sealed all segments but the active one, in order
  * @param facts one for each of them
- * @param aborted all aborted transactions with a marker in the log
+ * @param segments including the active one, which may have the marker of a transaction in the others
  * @param producers ids of active ones
  * @param segmentBytes a new segment is made of old ones with at most so many
  */
@@ -27,7 +26,7 @@ public record Round(
         List<Segment> sealed,
         List<SegmentFacts> facts,
         DirtyRange dirty,
-        Collection<Aborted> aborted,
+        SegmentList segments,
         Set<Long> producers,
         SegmentSettings settings,
         int segmentBytes,

@@ -5,7 +5,6 @@ import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileReason;
-import io.kagami.log.index.AbortedTxnIndex;
 import io.kagami.log.index.OffsetIndex;
 import io.kagami.log.index.TimeIndex;
 import java.io.IOException;
@@ -348,12 +347,28 @@ public final class Segment {
     }
 
     public void appendAborted(Aborted entry) throws IOException {
-        files.withLease(() -> aborted.append(entry));
+        files.withLease(() -> aborted.append(List.of(entry)));
     }
 
-    /** See {@link AbortedTxnIndex#replaceWith}. */
-    public void replaceAborted(List<Aborted> entries) throws IOException {
-        files.withLease(() -> aborted.replaceWith(entries));
+    /** Appends the entries of the original's transaction index that this copy lacks. */
+    public void copyAbortedFrom(Segment original) throws IOException {
+        AbortedBlocks blocks = original.aborted.blocks();
+        while (aborted.count() < blocks.entries()) {
+            int copied = aborted.count();
+            List<Aborted> block =
+                    original.readAborted(blocks.get(copied / AbortedBlocks.BLOCK_ENTRIES), 0, Long.MAX_VALUE);
+            files.withLease(() -> aborted.append(block.subList(copied % AbortedBlocks.BLOCK_ENTRIES, block.size())));
+        }
+    }
+
+    /** {@link AbortedTxnIndex#read} under a lease of its own. */
+    List<Aborted> readAborted(AbortedBlocks.Block block, long fromOffset, long toOffset) throws IOException {
+        files.requireLease();
+        try {
+            return aborted.read(block, fromOffset, toOffset);
+        } finally {
+            release();
+        }
     }
 
     private void noteTime(long batchBase, long batchLast, long maxTimestamp, int position) {
@@ -410,6 +425,7 @@ public final class Segment {
                 files.force();
             }
             files.detached(true);
+            aborted.supersede();
             size = bytes;
             log().truncate(bytes);
             log().force();
@@ -531,6 +547,23 @@ public final class Segment {
         return (int) scan.position();
     }
 
+    /** The offset after the whole batches between two positions. Needs a lease. */
+    public long endOffsetOf(int from, int to, ByteBuffer window) throws IOException {
+        BatchScan scan = scanFrom(offsets.entryAtOrBelowPosition(to - 1L), from, to, window);
+        long end = baseOffset;
+        while (scan.next()) {
+            end = Math.max(end, scan.lastOffset() + 1);
+        }
+        if (to > size) {
+            throw new SegmentGone(path());
+        }
+        checkWhole(scan, to);
+        if (scan.position() < to) {
+            throw new Damage(path() + ": the batch at position " + scan.position() + " is incomplete");
+        }
+        return end;
+    }
+
     private void checkWhole(BatchScan scan, int limit) throws IOException {
         // a segment that was cut meanwhile ends early; that is no fault
         if (scan.fault() != null && limit <= size) {
@@ -541,6 +574,11 @@ public final class Segment {
     /** Takes a lease, and reopens the files if they were evicted; false when the segment is gone. */
     public boolean retain() throws IOException {
         return files.retain();
+    }
+
+    /** As {@link #retain}, but throws {@link SegmentGone}. */
+    public void requireLease() throws IOException {
+        files.requireLease();
     }
 
     /** Always succeeds for a caller that holds a lease already. */

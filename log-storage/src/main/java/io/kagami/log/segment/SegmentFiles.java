@@ -5,7 +5,6 @@ import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileCache;
 import io.kagami.log.disk.FileReason;
-import io.kagami.log.index.AbortedTxnIndex;
 import io.kagami.log.index.OffsetIndex;
 import io.kagami.log.index.TimeIndex;
 import java.io.Closeable;
@@ -263,7 +262,6 @@ final class SegmentFiles implements FileCache.Entry {
             detached = true;
             discarded = true;
             cache.countSegments(-1);
-            aborted.discard();
             closeUnlessLeased();
         }
     }

@@ -6,10 +6,6 @@ import io.kagami.log.index.OffsetIndex;
 import io.kagami.log.index.TimeIndex;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -64,8 +60,7 @@ public final class SegmentLoad {
     /** @param nextOffset least offset the first batch may have */
     public Loaded load(long baseOffset, long nextOffset, Mode mode) throws IOException {
         Segment segment = Segment.open(disk, directory, baseOffset, settings, mode.growing(), nowMs);
-        List<Aborted> aborted = new ArrayList<>();
-        try {
+        try (AbortedRecovery aborted = new AbortedRecovery(disk, directory, segment)) {
             IndexCheck check = new IndexCheck(segment);
             Loaded scanned = scan(segment, Math.max(baseOffset, nextOffset), mode, check, aborted);
             if (!check.fits()) {
@@ -73,7 +68,7 @@ public final class SegmentLoad {
                 segment = null; // The rebuild releases it, also if it fails.
                 segment = rebuildIndexes(stale, stale.size(), mode);
             }
-            segment.aborted().replaceWith(merged(segment.aborted().entries(), aborted));
+            aborted.applyTo(segment.aborted());
             return new Loaded(segment, scanned.endOffset(), scanned.faultyBytes(), scanned.fault());
         } catch (IOException | RuntimeException e) {
             if (segment != null) {
@@ -87,7 +82,7 @@ public final class SegmentLoad {
         }
     }
 
-    private Loaded scan(Segment segment, long nextOffset, Mode mode, IndexCheck check, List<Aborted> aborted)
+    private Loaded scan(Segment segment, long nextOffset, Mode mode, IndexCheck check, AbortedRecovery aborted)
             throws IOException {
         long fileBytes = segment.log().size();
         BatchScan scan =
@@ -102,7 +97,7 @@ public final class SegmentLoad {
             }
             Aborted ended = sink.onBatch(scan);
             if (ended != null) {
-                aborted.add(ended);
+                aborted.onAborted(ended);
             }
             check.onBatch(scan);
             end = scan.lastOffset() + 1;
@@ -172,21 +167,6 @@ public final class SegmentLoad {
             segment.close();
             throw e;
         }
-    }
-
-    /** The file may know the first offset of a transaction whose batches are below the log start by now; else the scan is right. */
-    private static List<Aborted> merged(List<Aborted> inFile, List<Aborted> scanned) {
-        Map<Long, Aborted> byMarker = new HashMap<>();
-        inFile.forEach(entry -> byMarker.put(entry.lastOffset(), entry));
-        List<Aborted> merged = new ArrayList<>(scanned.size());
-        for (Aborted entry : scanned) {
-            Aborted known = byMarker.get(entry.lastOffset());
-            boolean older = known != null
-                    && known.producerId() == entry.producerId()
-                    && known.firstOffset() < entry.firstOffset();
-            merged.add(older ? known : entry);
-        }
-        return merged;
     }
 
     /** Follows both indexes while the batches go by: they must be what appending these batches would have written. */

@@ -12,10 +12,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
-import io.kagami.log.core.BatchHeader;
 import io.kagami.protocol.codec.SliceRecords;
-import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -31,8 +28,6 @@ import org.slf4j.LoggerFactory;
 /** Reads one partition for a fetch: checks in Apache Kafka's order, then a slice of the log. Any thread; never waits. */
 final class FetchReader {
     private static final Logger LOG = LoggerFactory.getLogger(FetchReader.class);
-    /** Above this many, aborted transactions behind the slice are left out exactly instead of roughly. */
-    private static final int ABORTED_ROUGH_MAX = 64;
 
     /** Zero-length, not null: librdkafka takes null records for a protocol error. */
     private static final SliceRecords EMPTY = new SliceRecords(null, 0, 0, () -> {});
@@ -108,7 +103,7 @@ final class FetchReader {
         }
         try {
             return readLog(wanted, partition, committed, bytesMax, atLeastOne);
-        } catch (StorageFault | StaleViewException | IOException e) {
+        } catch (StorageFault | StaleViewException e) {
             LOG.warn("a fetch of {} at offset {} failed: {}", partition, wanted.offset(), e.getMessage(), e);
             return failed(wanted, partition, errorOf(e));
         }
@@ -140,8 +135,7 @@ final class FetchReader {
     }
 
     private static Found readLog(
-            Wanted wanted, Partition partition, boolean committed, int bytesMax, boolean atLeastOne)
-            throws IOException {
+            Wanted wanted, Partition partition, boolean committed, int bytesMax, boolean atLeastOne) {
         LogView view = partition.view();
         Watermarks marks = partition.watermarks(view);
         long offset = wanted.offset();
@@ -183,11 +177,11 @@ final class FetchReader {
         LogSlice bytes = slice.get();
         try {
             if (committed) {
-                data.setAbortedTransactions(aborted(view, bytes, offset, upper));
+                data.setAbortedTransactions(aborted(view, bytes));
             }
             data.setRecords(new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close));
             return new Found(data, partition, bytes.sizeInBytes(), () -> more(view, bytes, upper), marks.high());
-        } catch (IOException | RuntimeException e) {
+        } catch (RuntimeException e) {
             bytes.close();
             throw e;
         }
@@ -210,39 +204,12 @@ final class FetchReader {
         }
     }
 
-    /** Ascending by first offset; complete for the slice, so that no marker in it names a producer that is not listed. */
-    private static List<AbortedTransaction> aborted(LogView view, LogSlice slice, long offset, long upper)
-            throws IOException {
-        List<AbortedTxn> all = view.abortedIn(Math.min(offset, slice.firstBatchOffset()), upper);
-        long end = all.size() > ABORTED_ROUGH_MAX ? endOf(slice) : upper;
+    private static List<AbortedTransaction> aborted(LogView view, LogSlice slice) {
         List<AbortedTransaction> listed = new ArrayList<>();
-        for (AbortedTxn each : all) {
-            if (each.firstOffset() < end) {
-                listed.add(new AbortedTransaction()
-                        .setProducerId(each.producerId())
-                        .setFirstOffset(each.firstOffset()));
-            }
+        for (AbortedTxn each : view.abortedIn(slice)) {
+            listed.add(new AbortedTransaction().setProducerId(each.producerId()).setFirstOffset(each.firstOffset()));
         }
         return listed;
-    }
-
-    /** Offset after the last batch of a slice, by going from header to header. */
-    private static long endOf(LogSlice slice) throws IOException {
-        ByteBuffer header = ByteBuffer.allocate(BatchHeader.V2_HEADER);
-        long at = slice.position();
-        long stop = at + slice.sizeInBytes();
-        long end = slice.firstBatchOffset();
-        while (at < stop) {
-            header.clear();
-            while (header.hasRemaining() && at + header.position() < stop) {
-                if (slice.channel().read(header, at + header.position()) < 0) {
-                    throw new IOException("the segment ends inside a batch at position " + at);
-                }
-            }
-            end = BatchHeader.lastOffset(header, 0) + 1;
-            at += BatchHeader.sizeInBytes(header, 0);
-        }
-        return end;
     }
 
     /** Offsets are all -1 beside an error, as in Apache Kafka. */

@@ -52,10 +52,8 @@ final class StopMarksReader {
         if (from < view.startOffset() || from >= view.endOffset()) {
             return;
         }
-        for (AbortedTxn each : view.abortedIn(from, view.endOffset())) {
-            if (each.lastOffset() >= from) {
-                firstOffsets.putIfAbsent(each.producerId(), each.firstOffset());
-            }
+        for (AbortedTxn each : view.abortedIn(from, from + 1)) {
+            firstOffsets.putIfAbsent(each.producerId(), each.firstOffset());
         }
         for (long at = from; at < view.endOffset(); ) {
             ByteBuffer batches = LogBytes.read(view, at, READ_BYTES);

@@ -92,7 +92,12 @@ final class LocalReplicas implements ReplicaLogs {
 
     private Outcomes outcomesNow(Range range) {
         LogView view = view(range);
-        List<AbortedTxn> aborted = view.abortedIn(Math.max(range.from(), view.startOffset()), range.to());
+        List<AbortedTxn> aborted;
+        try {
+            aborted = view.abortedIn(Math.max(range.from(), view.startOffset()), range.to(), ABORTED_MAX + 1);
+        } catch (StorageFault | StaleViewException e) {
+            throw unavailable(Texts.reason(e));
+        }
         return aborted.size() <= ABORTED_MAX
                 ? new Outcomes(view.lastStableOffset(), aborted)
                 : new Outcomes(

@@ -23,16 +23,9 @@ public final class TransactionSweep {
     /** Producers of which batches went by whose transaction is not known to be aborted. */
     private final Set<Long> committing = new HashSet<>();
 
-    /**
-     * @param all every aborted transaction with a marker in the log
-     * @param from offset of the first batch that will be taken: transactions that ended before it are over
-     */
-    public TransactionSweep(Collection<Aborted> all, long from) {
-        for (Aborted each : all) {
-            if (each.lastOffset() >= from) {
-                ahead.add(each);
-            }
-        }
+    /** Announces aborted transactions, each before the first batch at or above its first offset. */
+    public void expect(Collection<Aborted> transactions) {
+        ahead.addAll(transactions);
     }
 
     /** Takes the next batch that is no control batch; true when its transaction was aborted. */
