@@ -5,6 +5,7 @@ import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.StartOffsets;
 import io.kagami.mirror.ports.BrokerPorts;
+import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -72,6 +73,10 @@ public sealed class MirrorContext permits LeaderContext {
 
     public SyncedOffsets synced() {
         return ports.synced();
+    }
+
+    public LagStore lags() {
+        return ports.lags();
     }
 
     public LocalPushes pushes() {

@@ -171,6 +171,10 @@ final class LogTruncator {
     private void truncate(
             PartitionAlignment part, Plan plan, BooleanSupplier current, Runnable done, Consumer<Throwable> failed) {
         part.onTruncation();
+        if (plan.kind() == Kind.FAILBACK_CUT && plan.restartAt() >= 0) {
+            // A pause can cancel all that follows the truncation.
+            part.fetch().onLogEmptied();
+        }
         CompletionStage<Position> truncation = plan.restartAt() >= 0
                 ? mirror.local().restartAt(part.id(), plan.restartAt())
                 : mirror.local().truncateTo(part.id(), plan.truncateTo());

@@ -157,10 +157,7 @@ final class TruncationPlanner {
                 part.fetch().sourceStart(),
                 "recopy: truncated the whole log to mirror it again from the source",
                 false);
-        run(part, current, plan, () -> {
-            part.fetch().onLogEmptied();
-            then.run();
-        });
+        run(part, current, plan, then);
     }
 
     /** Empties the log for a restore. The offsets below the common point get the same records again, so groups are rewound only to that point. */
@@ -184,10 +181,7 @@ final class TruncationPlanner {
                 common.common(),
                 "recopy: truncated the whole log to undo a failover, because " + reason,
                 false);
-        Runnable empty = () -> runTail(part, current, plan, common, () -> {
-            part.fetch().onLogEmptied();
-            then.run();
-        });
+        Runnable empty = () -> runTail(part, current, plan, common, then);
         if (!mirror.config().salvage() || common.common() <= at.startOffset() || common.common() >= at.endOffset()) {
             empty.run();
             return;

@@ -66,7 +66,7 @@ final class Descriptions {
                         .toList()
                 : List.of();
         Long offsetsAgeMs = receipts.offsetsAgeMs(mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.desired() != Desired.STOPPED)
+                .filter(topic -> topic.desired() != Desired.STOPPED && !statuses.isDeletedOnSource(topic.name()))
                 .toList());
         MirrorHealth health = new MirrorHealth(source.state(), notes(statuses, notes), held, losses, offsetsAgeMs);
         List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()

@@ -13,6 +13,7 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.source.SourceCluster;
@@ -52,6 +53,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final TopicStarter starter;
     private final Discovery discovery;
     private final Receipts receipts;
+    private final LagMemory lags;
+    private final LagCheckpoints checkpoints;
     private final DrainWatch drainWatch;
     private final StopCommands stops;
     private final MirrorCommands commands;
@@ -71,7 +74,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.starter =
                 new TopicStarter(mirror, source, leaders::previewTruncation, configs.sourceConfigs(), syncs.aclGate());
         this.discovery = new Discovery(mirror, source, leaders, starter);
-        this.receipts = new Receipts(mirror, source, leaders, syncs, this::onReceipt);
+        this.lags = new LagMemory(mirror);
+        this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
+        this.receipts = new Receipts(mirror, source, leaders, syncs, lags, this::onReceipt);
         this.drainWatch = new DrainWatch(mirror, source, receipts);
         this.forwards = new ForwardCommand(mirror, term, source, leaders);
         this.switchovers =
@@ -84,20 +89,26 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.descriptions = new Descriptions(mirror, source, receipts);
     }
 
-    public void begin() {
+    public void begin(LagStore.Checkpoint storedLag) {
+        checkpoints.begin(storedLag);
         discovery.run();
         receipts.begin();
         drainWatch.schedule();
         syncs.begin();
-        restores.wake();
         operations.resume();
         onMetadata();
     }
 
     public void onMetadata() {
+        restores.wake();
         pushes.onMetadata();
         syncs.onMetadata();
         switchovers.onMetadata();
+    }
+
+    /** Stores the present lag for the next coordinator. */
+    public CompletionStage<Void> checkpoint() {
+        return checkpoints.request();
     }
 
     public void configured() {
@@ -107,6 +118,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<MirrorOperation> submit(OperationRequest request) {
+        if (request.kind() == MirrorOperation.Kind.STOP && request.isDryRun()) {
+            checkpoints.request(); // The operator decides by these figures.
+        }
         return operations.submit(request);
     }
 
@@ -233,8 +247,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     private MirrorDescription description(StatusSnapshot statuses, boolean withPartitions) {
+        lags.observe(statuses);
         return descriptions.of(
-                statuses,
+                lags.recall(statuses),
                 withPartitions,
                 Stream.of(
                                 drainWatch.notes(),

@@ -17,6 +17,7 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -109,7 +110,11 @@ final class ReadinessCheck {
                     this::onTopics,
                     failed);
         } else {
-            source.allTopics(mirror.config().includedNames(), this::onTopics, failed);
+            source.allTopics(
+                    Stream.concat(names().stream(), mirror.config().includedNames().stream())
+                            .toList(),
+                    this::onTopics,
+                    failed);
         }
     }
 
@@ -183,7 +188,35 @@ final class ReadinessCheck {
                 () -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses))));
     }
 
+    /** A failover loses nothing more of a topic that the source has deleted, but all of one that it has created again. */
+    private void checkIdentities(StatusSnapshot statuses) {
+        Stream.concat(active.stream(), stopped().stream().filter(topic -> !mirror.hasPushed(topic.name())))
+                .filter(topic -> sourceTopics.contains(topic.name()) && !source.same(SourceKey.of(topic, 0)))
+                .forEach(topic -> findings.add(new MirrorFinding(
+                        Severity.ERROR,
+                        "NOT_MIRRORED",
+                        topic.name(),
+                        StatusCode.TOPIC_RECREATED.of(source.topicId(topic.name()), topic.sourceTopicId()))));
+        Findings deleted = new Findings();
+        List<LocalTopic> remaining = new ArrayList<>();
+        for (LocalTopic topic : active) {
+            boolean exists = sourceTopics.contains(topic.name());
+
+            boolean canFailOver = PendingStop.forceReason(topic, statuses) == null
+                    && statuses.of(topic.name()).stream()
+                            .allMatch(part -> part.log().isPresent());
+            if (!exists && canFailOver && statuses.isDeletedOnSource(topic.name())) {
+                deleted.add(StatusCode.TOPIC_DELETED.of(), topic.name());
+            } else {
+                remaining.add(topic);
+            }
+        }
+        findings.addAll(deleted.as(Severity.WARNING, "DELETED"));
+        active = remaining;
+    }
+
     private CheckClusterMirrorResponse result(StatusSnapshot statuses) {
+        checkIdentities(statuses);
         selection.refused().forEach(result -> findings.add(Findings.refused(Severity.ERROR, "NO_MATCH", result)));
         if (active.isEmpty() && selection.refused().isEmpty()) {
             add(Severity.ERROR, "NO_MATCH", StatusCode.NO_ACTIVE_TOPIC.of());

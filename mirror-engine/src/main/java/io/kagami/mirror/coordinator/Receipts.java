@@ -63,6 +63,7 @@ final class Receipts {
     private final PartitionLeaders leaders;
     private final SourceEndLookup ends;
     private final Syncs syncs;
+    private final LagMemory lags;
     private final Consumer<String> written;
     private final Map<String, Receipt> latest = new HashMap<>();
     private final Set<Stop> inWork = new HashSet<>();
@@ -95,12 +96,14 @@ final class Receipts {
             SourceCluster source,
             PartitionLeaders leaders,
             Syncs syncs,
+            LagMemory lags,
             Consumer<String> written) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
         this.ends = new SourceEndLookup(mirror, source);
         this.syncs = syncs;
+        this.lags = lags;
         this.written = written;
         this.changes = mirror.cluster().topicDeltas(mirror.name());
         this.released = new Batcher<>(
@@ -238,6 +241,7 @@ final class Receipts {
         }
         ends.find(topics, unconfirmed, found -> {
             figures.putAll(found);
+            unconfirmed.forEach(report -> figures.put(report.id(), lags.recall(report, figures.get(report.id()))));
             topics.forEach(topic -> syncs.groupOffsets(topic, offsets -> {
                 ReceiptGroups groups = groups(offsets);
                 StartOffsets starts = LeftOutRanges.of(mirror, topic, statuses.of(topic.name()));
@@ -289,6 +293,7 @@ final class Receipts {
         latest.put(receipt.topic(), receipt.withoutGroups());
         incomplete = true; // a late receipt can displace that of a later stop
         syncs.receiptWritten(receipt.topic());
+        lags.forget(receipt);
         written.accept(receipt.topic());
     }
 
@@ -383,7 +388,12 @@ final class Receipts {
     }
 
     Long offsetsAgeMs(List<LocalTopic> topics) {
-        return syncs.offsetsAgeMs(topics.stream().map(LocalTopic::name).toList());
+        return syncs.offsetsAgeMs(topics.stream().map(LocalTopic::name).toList(), lags::offsetsAgeMs);
+    }
+
+    /** Adds what earlier leaders and coordinators have measured, as a receipt would. */
+    StatusSnapshot withKnownLag(StatusSnapshot statuses) {
+        return lags.recall(statuses);
     }
 
     /** What a receipt written now would name. */

@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -22,7 +23,7 @@ import java.util.Optional;
 
 /**
  * Finishes the restore of each topic that the metadata marks: waits until it has caught up, resets its configs and group offsets, and removes the mark.
- * This outlasts the operation that began it. The copy after a handover ends likewise, without a reset. Used on the mirror's loop only.
+ * This outlasts the operation that began it. A recopy and the copy after a handover end likewise, without a reset. Used on the mirror's loop only.
  */
 final class Restores {
     static final long POLL_MS = 1_000;
@@ -67,7 +68,8 @@ final class Restores {
 
     private void poll() {
         List<LocalTopic> topics = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.permits().stream().anyMatch(Permit::lastsUntilCaughtUp))
+                .filter(topic -> topic.permits().stream().anyMatch(Permit::lastsUntilCaughtUp)
+                        || (topic.isRecopying() && mirror.cluster().hasFormat8()))
                 .toList();
         firstSeenMs.keySet().retainAll(new HashSet<>(topics));
         pending.keySet().retainAll(firstSeenMs.keySet());
@@ -104,7 +106,7 @@ final class Restores {
         }
         long sinceMs = mirror.executor().nowMs() - (mirror.executor().elapsedMs() - firstSeenMs.get(topic));
         List<PartitionStatus> behind = statuses.of(topic.name()).stream()
-                .filter(part -> part.phase() != Phase.MIRRORING || part.fetch().completeAtMs() < sinceMs)
+                .filter(part -> !hasCaughtUp(topic, part, sinceMs))
                 .sorted(Comparator.comparing(part -> !hasFailed(part)))
                 .toList();
         return behind.stream()
@@ -118,6 +120,17 @@ final class Restores {
                         behind.stream()
                                 .mapToLong(part -> part.fetch().mirroredEnd())
                                 .sum()));
+    }
+
+    /** A partition that has yet to apply a recover request still needs its permits. */
+    private static boolean hasCaughtUp(LocalTopic topic, PartitionStatus part, long sinceMs) {
+        if (part.phase() != Phase.MIRRORING
+                || (topic.permits().contains(Permit.RECOVER) && part.state().recoveryIndex() < topic.desiredIndex())) {
+            return false;
+        }
+        return (topic.isRestoring() || topic.permits().contains(Permit.COPY_BACK))
+                ? part.fetch().completeAtMs() >= sinceMs
+                : Lifecycle.isRecopied(part.state());
     }
 
     private static boolean hasFailed(PartitionStatus part) {

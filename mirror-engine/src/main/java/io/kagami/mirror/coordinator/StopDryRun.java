@@ -76,10 +76,11 @@ final class StopDryRun {
         forwards.of(stop.selection().topics())
                 .thenAccept(reports -> leaders.statuses(stop.selection().names(), statuses -> {
                     List<LocalTopic> topics = stop.admit(statuses);
+                    StatusSnapshot known = receipts.withKnownLag(statuses);
                     stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
                     reportUnmirrored(sourceTopics);
                     topics.forEach(topic ->
-                            stop.add(result(topic.name(), forecast(topic, statuses, ends), reports.get(topic.name()))));
+                            stop.add(result(topic.name(), forecast(topic, known, ends), reports.get(topic.name()))));
                     stop.finish(topics.stream().map(LocalTopic::name).toList());
                 }));
     }

@@ -26,6 +26,8 @@ public enum Permit {
     HANDOVER("handover"),
     /** Marks a topic from a handover until it has copied the pushed records back, also through a pause or a recover. It is not a command option. */
     COPY_BACK("copy-back"),
+    /** Marks an unfinished recopy whose permit a later command has withdrawn. It permits nothing, and is not a command option. */
+    RECOPYING("recopying"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 
@@ -37,7 +39,12 @@ public enum Permit {
 
     /** Whether it stays until the topic has caught up or is stopped. */
     public boolean lastsUntilCaughtUp() {
-        return this == RESTORE || this == COPY_BACK;
+        return this == RESTORE || this == COPY_BACK || this == RECOPYING;
+    }
+
+    /** Whether it lets an alignment empty a log in order to copy it again. */
+    public boolean emptiesLog() {
+        return this == RECOPY || this == FROM_SCRATCH;
     }
 
     /** As spelled on the command line and on the wire. */

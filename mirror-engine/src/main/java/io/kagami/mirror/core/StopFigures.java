@@ -5,7 +5,7 @@ import io.kagami.mirror.core.Receipt.PartitionReceipt;
 import java.util.List;
 
 /**
- * What was known of a partition's source when its fetcher was removed. Not durable: after a crash during the stop it is unknown.
+ * What was known of a partition's source when its fetcher was removed. If its leader knew nothing, the last {@link LagSample} applies.
  *
  * @param sourceEnd last known high watermark of the source, -1 when unknown
  * @param measuredAtMs when that was, -1 when never

@@ -330,7 +330,9 @@ public final class MirrorLeader implements LeaderCalls {
     @Override
     public CompletionStage<Void> fail(String topic, int firstPartition, Notice reason) {
         for (PartitionLifecycle part : partitions.of(topic)) {
-            boolean alreadyFailed = part.phase() == Phase.FAILED && part.state().retryAttempt() < 0;
+            boolean alreadyFailed = part.phase() == Phase.FAILED
+                    && part.state().retryAttempt() < 0
+                    && !(reason.is(StatusCode.TOPIC_RECREATED) && part.status().isDeletedOnSource());
             if (part.id().partition() >= firstPartition && part.phase() != Phase.STOPPED && !alreadyFailed) {
                 part.failed(Failure.permanent(reason));
             }

@@ -55,10 +55,11 @@ final class StopMeasurement {
     private StopFigures figures(Position log, Optional<SourceEnd> polled) {
         // A poll proves a backlog, but not its absence: a diverged log can have the same end offset.
         SourceEnd end = polled.filter(newer -> newer.offset() > log.endOffset()).orElseGet(fetch::fetchedEnd);
-        if (end.offset() < 0) {
-            return StopFigures.UNKNOWN;
-        }
         long offsets = log.endOffset() - log.startOffset();
+        double bytesPerOffset = offsets == 0 ? -1 : (double) log.sizeInBytes() / offsets;
+        if (end.offset() < 0) {
+            return new StopFigures(-1, -1, -1, bytesPerOffset, false);
+        }
         long caughtUpAtMs = fetch.caughtUpAtMs();
         boolean wasCaughtUp = log.endOffset() >= end.offset();
         // A failed or paused partition has not fetched since the measurement.
@@ -69,7 +70,7 @@ final class StopMeasurement {
                 wasCaughtUp && !caughtUp ? -1 : end.offset(),
                 end.measuredAtMs(),
                 caughtUp ? Math.max(caughtUpAtMs, end.measuredAtMs()) : caughtUpAtMs,
-                offsets == 0 ? -1 : (double) log.sizeInBytes() / offsets,
+                bytesPerOffset,
                 silent);
     }
 }

@@ -38,6 +38,7 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -245,6 +246,19 @@ public final class PartitionLeaders {
         List<Integer> nodes = new ArrayList<>(mirror.leadership().otherBrokers());
         nodes.add(mirror.leadership().self());
         call(List.of(), nodes, FLUSH_TIMEOUT_MS, (peer, led) -> peer.flush(topics), responses -> then.run());
+    }
+
+    /** By node, how far its wall clock is ahead of this node's, rounded down. It omits the brokers that do not respond. */
+    public void clocksAhead(Consumer<Map<Integer, Long>> then) {
+        call(
+                List.of(),
+                mirror.leadership().otherBrokers(),
+                STATUS_TIMEOUT_MS,
+                (peer, led) -> peer.clockMs()
+                        .thenApply(peerMs -> peerMs - mirror.executor().nowMs()),
+                responses -> then.accept(responses.stream()
+                        .filter(response -> response.failure() == null)
+                        .collect(Collectors.toMap(Response::node, Response::value))));
     }
 
     public void lag(Consumer<TotalLag> then) {

@@ -8,4 +8,5 @@ public record BrokerPorts(
         LossLedger ledger,
         LocalGroups groups,
         SyncedOffsets synced,
-        LocalPushes pushes) {}
+        LocalPushes pushes,
+        LagStore lags) {}

@@ -44,10 +44,10 @@ public interface LocalCluster {
             return permits.contains(Permit.RESTORE);
         }
 
-        /** Whether the last command has removed records in order to copy them again. */
+        /** Whether a command may have removed records that are not copied again yet. */
         public boolean isRecopying() {
-            return permits.contains(Permit.RECOPY)
-                    || permits.contains(Permit.FROM_SCRATCH)
+            return permits.stream().anyMatch(Permit::emptiesLog)
+                    || permits.contains(Permit.RECOPYING)
                     || permits.contains(Permit.COPY_BACK);
         }
     }
@@ -89,6 +89,9 @@ public interface LocalCluster {
     String clusterId();
 
     Leadership leadership();
+
+    /** Whether all nodes have format version 8. */
+    boolean hasFormat8();
 
     /** Null, or why a topic here can't have this override (unknown key, bad value). */
     String configProblem(String key, String value);
@@ -141,7 +144,7 @@ public interface LocalCluster {
     CompletionStage<?> setForwarding(
             String mirror, int term, List<LocalTopic> topics, Forwarding.Stage from, Forwarding.Stage to);
 
-    /** Removes {@link Permit#RESTORE} and {@link Permit#COPY_BACK} from those of the topics that no later command has changed. */
+    /** Removes the marks of restores and recopies from those of the topics that no later command has changed. */
     CompletionStage<Void> finishRestores(List<LocalTopic> topics);
 
     /** The mirror's running and recent operations. */

@@ -30,13 +30,14 @@ final class Coordination {
         this.coordinator = new MirrorCoordinator(term, mirror, source, peers, configs);
     }
 
-    /** Starts when the offsets that earlier coordinators have synced are loaded. */
+    /** Starts when the offsets and the lag that earlier coordinators have stored are loaded. */
     void begin() {
         mirror.whenDone(
-                mirror.synced().load(mirror.name()),
-                loaded -> {
+                mirror.synced().load(mirror.name()).thenCompose(loaded -> mirror.lags()
+                        .loadLag(mirror.name())),
+                storedLag -> {
                     running = true;
-                    coordinator.begin();
+                    coordinator.begin(storedLag);
                 },
                 failure -> {
                     loadFailure = failure;

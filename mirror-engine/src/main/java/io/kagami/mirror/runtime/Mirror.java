@@ -3,6 +3,7 @@ package io.kagami.mirror.runtime;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.Stages;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.leader.MirrorLeader;
 import io.kagami.mirror.leader.SourceRefresh;
@@ -225,6 +226,15 @@ final class Mirror implements MirrorPeers {
                                 .getOrDefault("cleanup.policy", "")
                                 .contains("compact"))
                         .isPresent()));
+    }
+
+    /** Stores the lag if this node is the coordinator. Thread-safe. */
+    CompletionStage<Void> checkpoint() {
+        return calls.serve(result -> Stages.forward(
+                isCoordinator()
+                        ? coordination.coordinator().checkpoint()
+                        : CompletableFuture.<Void>completedFuture(null),
+                result));
     }
 
     private LocalTopic ownTopic(String name) {

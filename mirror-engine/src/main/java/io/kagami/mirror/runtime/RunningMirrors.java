@@ -59,6 +59,7 @@ import org.slf4j.LoggerFactory;
 /** All mirrors of this broker, one {@link MirrorLoop} each. */
 public final class RunningMirrors implements MirrorEngine, Coordinators {
     private static final Logger LOG = LoggerFactory.getLogger(RunningMirrors.class);
+    private static final long CHECKPOINT_WAIT_MS = 1_000;
     private static final long CLOSE_WAIT_MS = 5000;
     /** How long another node may take for a request. */
     private static final long FORWARD_TIMEOUT_MS = 120_000;
@@ -357,6 +358,12 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
             closed = true;
             ending = List.copyOf(mirrors.values());
         }
+        CompletableFuture<Void> stored = CompletableFuture.allOf(ending.stream()
+                .map(entry -> entry.mirror().checkpoint().toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new));
+        // Only a mirror that has been deleted meanwhile refuses.
+        Tasks.completeOnTimeout(stored.exceptionally(deleted -> null), null, CHECKPOINT_WAIT_MS)
+                .join();
         for (Entry entry : ending) {
             Tasks.completeOnTimeout(end(entry), null, CLOSE_WAIT_MS).join();
             entry.loop().close();

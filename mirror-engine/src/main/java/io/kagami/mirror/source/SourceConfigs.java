@@ -48,8 +48,15 @@ public final class SourceConfigs {
      */
     public record Found(Map<String, EffectiveConfigs> configs, List<Problem> problems) {}
 
-    /** @param topic null when it concerns all topics */
-    public record Problem(String topic, String text) {
+    /**
+     * @param topic null when it concerns all topics
+     * @param absent whether the source has no such topic, which discovery reports
+     */
+    public record Problem(String topic, String text, boolean absent) {
+        public Problem(String topic, String text) {
+            this(topic, text, false);
+        }
+
         @Override
         public String toString() {
             return topic == null ? text : "topic " + topic + ": " + text;
@@ -140,7 +147,9 @@ public final class SourceConfigs {
             found.configs().put(topic, configs);
             results.put(topic, new Result(Optional.of(configs), startOffsetsOf(result), false, nowMs));
         } else {
-            found.problems().add(unreadable(topic, error.name()));
+            found.problems()
+                    .add(new Problem(
+                            topic, unreadable(topic, error.name()).text(), error == Errors.UNKNOWN_TOPIC_OR_PARTITION));
             results.put(
                     topic,
                     new Result(last(topic), startOffsets(topic), error == Errors.TOPIC_AUTHORIZATION_FAILED, nowMs));

@@ -1,6 +1,5 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.protocol.status.FailoverLoss;
 import java.util.List;
@@ -34,10 +33,7 @@ public final class FailoverLosses {
     private static FailoverLoss of(PartitionStatus part, long nowMs) {
         FetchStatus fetch = part.fetch();
         SourceEnd end = fetch.sourceEnd();
-        // Fetch responses omit an idle partition, so its last measurement can be newer than its last catch-up.
-        boolean idle =
-                part.reportedPhase() == Phase.MIRRORING && end.offset() >= 0 && fetch.mirroredEnd() == end.offset();
-        long completeAtMs = Math.max(fetch.caughtUpAtMs(), idle ? end.measuredAtMs() : -1);
+        long completeAtMs = part.lastCompleteAtMs();
         return new FailoverLoss(
                 -1,
                 false,

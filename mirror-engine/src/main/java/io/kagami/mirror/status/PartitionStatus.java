@@ -59,16 +59,30 @@ public record PartitionStatus(
     }
 
     PartitionStatus earlierBy(long ms) {
-        FetchStatus converted = new FetchStatus(
-                fetch.sourceStart(),
+        return withTimes(
                 new SourceEnd(
                         fetch.sourceEnd().offset(), earlier(fetch.sourceEnd().measuredAtMs(), ms)),
+                earlier(fetch.caughtUpAtMs(), ms),
+                earlier(fetch.servedAtMs(), ms));
+    }
+
+    /** When the committed log last had every record, or -1. Fetch responses omit an idle partition, so its last measurement can be newer than its last catch-up. */
+    public long lastCompleteAtMs() {
+        SourceEnd end = fetch.sourceEnd();
+        boolean idle = reportedPhase() == Phase.MIRRORING && end.offset() >= 0 && fetch.mirroredEnd() == end.offset();
+        return Math.max(fetch.caughtUpAtMs(), idle ? end.measuredAtMs() : -1);
+    }
+
+    public PartitionStatus withTimes(SourceEnd sourceEnd, long caughtUpAtMs, long servedAtMs) {
+        FetchStatus converted = new FetchStatus(
+                fetch.sourceStart(),
+                sourceEnd,
                 fetch.mirroredEnd(),
                 fetch.lag(),
-                earlier(fetch.caughtUpAtMs(), ms),
+                caughtUpAtMs,
                 fetch.mirroredBytes(),
                 fetch.responded(),
-                earlier(fetch.servedAtMs(), ms),
+                servedAtMs,
                 fetch.slowedBy());
         return new PartitionStatus(
                 id,
@@ -96,6 +110,10 @@ public record PartitionStatus(
     /** Null if there is none. */
     public Notice error() {
         return reportedState == null ? null : reportedState.error();
+    }
+
+    public boolean isDeletedOnSource() {
+        return error() != null && error().is(StatusCode.TOPIC_DELETED);
     }
 
     /** The sentences for the error and the details, or null. */

@@ -25,6 +25,11 @@ public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic, List<No
         return byTopic.getOrDefault(topic, List.of());
     }
 
+    /** Whether discovery has confirmed the topic's deletion. A partition that had failed before keeps its own error. */
+    public boolean isDeletedOnSource(String topic) {
+        return of(topic).stream().anyMatch(PartitionStatus::isDeletedOnSource);
+    }
+
     public Stream<PartitionStatus> all() {
         return byTopic.values().stream().flatMap(List::stream);
     }

@@ -444,6 +444,8 @@ public final class ConfigSync {
             List<Notice> notes = differences(heldFirst, NOTES_MAX);
             mirror.meters().configsHeld(held);
             problems = troubles.stream().collect(Collectors.groupingBy(each -> Optional.ofNullable(each.topic())));
+            // A deleted topic does not fail the sync of the others.
+            troubles.removeIf(Problem::absent);
             String error = troubles.isEmpty()
                     ? null
                     : String.join(

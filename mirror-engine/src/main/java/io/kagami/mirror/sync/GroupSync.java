@@ -57,7 +57,7 @@ final class GroupSync {
     private final SyncedGroups synced;
     private final PartitionLeaders leaders;
     private final UnsupportedGroups unsupported;
-    /** By topic, when the last round began that synced all its offsets. A predecessor's times would be of another clock, so none is stored. */
+    /** By topic, when the last round began that synced all its offsets. It has only this coordinator's rounds. */
     private final Map<String, Long> syncedAtMs = new HashMap<>();
     /** Whether the last round that covered a topic did so without an error. */
     private final Map<String, Boolean> succeeded = new HashMap<>();
@@ -94,6 +94,10 @@ final class GroupSync {
     long ageMs(String topic) {
         Long atMs = syncedAtMs.get(topic);
         return atMs == null ? -1 : mirror.executor().elapsedMs() - atMs;
+    }
+
+    Map<String, Long> syncedAtMs() {
+        return new HashMap<>(syncedAtMs);
     }
 
     /** @param stable whether a pending transactional commit is a problem, as it is for a drain */

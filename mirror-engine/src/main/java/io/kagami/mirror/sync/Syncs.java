@@ -24,6 +24,7 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
 /** The entry point of this package: syncs group offsets and topic configs, each at its own interval. Used on the mirror's loop only. */
@@ -99,11 +100,23 @@ public final class Syncs {
 
     /** The age of the topics' oldest group offsets; -1 if it is unknown, null if there is no topic or no group is selected. */
     public Long offsetsAgeMs(Collection<String> topics) {
+        return offsetsAgeMs(topics, topic -> -1);
+    }
+
+    /** @param earlierAgeMs for a topic that this coordinator has not synced */
+    public Long offsetsAgeMs(Collection<String> topics, ToLongFunction<String> earlierAgeMs) {
         if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
             return null;
         }
-        LongSummaryStatistics ages = topics.stream().mapToLong(groupSync::ageMs).summaryStatistics();
+        LongSummaryStatistics ages = topics.stream()
+                .mapToLong(topic -> awaitsOffsets(topic) ? earlierAgeMs.applyAsLong(topic) : groupSync.ageMs(topic))
+                .summaryStatistics();
         return ages.getMin() < 0 ? -1 : ages.getMax();
+    }
+
+    /** By topic, when this coordinator last synced all its offsets, on the monotonic clock. */
+    public Map<String, Long> offsetsSyncedAtMs() {
+        return groupSync.syncedAtMs();
     }
 
     /** Whether this coordinator has yet to sync the topic's offsets. */

@@ -64,6 +64,7 @@ class GroupComparisonTest {
                         null,
                         port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
                         port(SyncedOffsets.class, "last", arguments -> OptionalLong.empty()),
+                        null,
                         null),
                 null);
         PartitionLeaders leaders = new PartitionLeaders(mirror, null);

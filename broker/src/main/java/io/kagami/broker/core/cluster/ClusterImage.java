@@ -96,7 +96,12 @@ public interface ClusterImage {
     /** The partition of {@code __mirror_state} whose leader is the mirror's coordinator. */
     default Optional<PartitionImage> coordinatorShard(String mirror) {
         return Optional.ofNullable(topics().get(OwnTopics.MIRROR_STATE))
-                .map(topic -> topic.partition(Math.floorMod(mirror.hashCode(), topic.partitions())));
+                .map(topic -> topic.partition(coordinatorShardNumber(mirror)));
+    }
+
+    /** Requires that {@code __mirror_state} exists. */
+    default int coordinatorShardNumber(String mirror) {
+        return Math.floorMod(mirror.hashCode(), partitionCount(OwnTopics.MIRROR_STATE));
     }
 
     /** Changes whenever the mirror gets a new coordinator; -1 before the first. */

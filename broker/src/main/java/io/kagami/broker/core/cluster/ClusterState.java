@@ -31,6 +31,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -356,7 +357,7 @@ public final class ClusterState implements ClusterImage {
                     if (topic.desired() == Desired.STOPPED && r.desired() == Desired.STOPPED) {
                         return; // two commands at once: one stop, so one stop id
                     }
-                    Set<Permit> marks = r.desired() == Desired.STOPPED ? Set.of() : topic.permits();
+                    Set<Permit> marks = r.desired() == Desired.STOPPED ? Set.of() : marksOf(topic);
                     put(withMirror(
                             topic,
                             topic.mirror(),
@@ -496,9 +497,24 @@ public final class ClusterState implements ClusterImage {
                             topic.desired(),
                             topic.sourceTopicId(),
                             topic.desiredIndex(),
-                            marked(topic.permits(), Set.of())));
+                            afterCatchUp(topic.permits())));
                 }
             }
+        }
+
+        /** The next command withdraws the permit of an unfinished recopy, so a mark takes its place. */
+        private Set<Permit> marksOf(TopicImage topic) {
+            Set<Permit> marks = new HashSet<>(topic.permits());
+            if (brokers.hasFormat8() && marks.stream().anyMatch(Permit::emptiesLog)) {
+                marks.add(Permit.RECOPYING);
+            }
+            return marks;
+        }
+
+        private Set<Permit> afterCatchUp(Set<Permit> permits) {
+            return permits.stream()
+                    .filter(permit -> !permit.lastsUntilCaughtUp() && !(brokers.hasFormat8() && permit.emptiesLog()))
+                    .collect(Collectors.toUnmodifiableSet());
         }
 
         private static Set<Permit> marked(Set<Permit> permits, Set<Permit> marks) {

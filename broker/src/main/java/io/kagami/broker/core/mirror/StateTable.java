@@ -1,6 +1,8 @@
 package io.kagami.broker.core.mirror;
 
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.LagClock;
+import io.kagami.mirror.core.LagSample;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import java.util.LinkedHashMap;
@@ -14,17 +16,23 @@ public final class StateTable {
     private final Map<StoreKey.OfPosition, LastPosition> positions;
     private final Map<StoreKey.OfSynced, Long> synced;
     private final Map<StoreKey.OfCuts, Cuts> cuts;
+    private final Map<StoreKey.OfLag, LagSample> lags;
+    private final Map<StoreKey.OfLagClock, LagClock> lagClocks;
 
     /** Empty maps; they may be such that other threads read. */
     public StateTable(
             Map<StoreKey.OfState, StoredState> states,
             Map<StoreKey.OfPosition, LastPosition> positions,
             Map<StoreKey.OfSynced, Long> synced,
-            Map<StoreKey.OfCuts, Cuts> cuts) {
+            Map<StoreKey.OfCuts, Cuts> cuts,
+            Map<StoreKey.OfLag, LagSample> lags,
+            Map<StoreKey.OfLagClock, LagClock> lagClocks) {
         this.states = states;
         this.positions = positions;
         this.synced = synced;
         this.cuts = cuts;
+        this.lags = lags;
+        this.lagClocks = lagClocks;
     }
 
     public Map<StoreKey.OfState, StoredState> states() {
@@ -43,6 +51,14 @@ public final class StateTable {
         return cuts;
     }
 
+    public Map<StoreKey.OfLag, LagSample> lags() {
+        return lags;
+    }
+
+    public Map<StoreKey.OfLagClock, LagClock> lagClocks() {
+        return lagClocks;
+    }
+
     /** One record of the log; a null value forgets the key. */
     public void replay(byte[] keyBytes, byte[] value) {
         StoreKey key = StoreRecords.key(keyBytes);
@@ -50,6 +66,10 @@ public final class StateTable {
             set(states, of, value == null ? null : StoreRecords.state(value));
         } else if (key instanceof StoreKey.OfSynced of) {
             set(synced, of, value == null ? null : StoreRecords.synced(value));
+        } else if (key instanceof StoreKey.OfLag of) {
+            set(lags, of, value == null ? null : StoreRecords.lag(value));
+        } else if (key instanceof StoreKey.OfLagClock of) {
+            set(lagClocks, of, value == null ? null : StoreRecords.lagClock(value));
         } else if (key instanceof StoreKey.OfCuts of) {
             set(cuts, of, value == null ? null : StoreRecords.cuts(value));
         } else {
@@ -153,6 +173,11 @@ public final class StateTable {
             write(key, offset);
         }
 
+        public void putLag(StoreKey.OfLagClock key, LagClock clock, Map<StoreKey.OfLag, LagSample> samples) {
+            samples.forEach(this::write);
+            write(key, clock);
+        }
+
         /** Keeps a value that this batch has written. */
         public void forgetUnlessReplaced(StoreKey key) {
             if (!changed.containsKey(key)) {
@@ -164,7 +189,9 @@ public final class StateTable {
             boolean known = states.containsKey(key)
                     || positions.containsKey(key)
                     || synced.containsKey(key)
-                    || cuts.containsKey(key);
+                    || cuts.containsKey(key)
+                    || lags.containsKey(key)
+                    || lagClocks.containsKey(key);
             if (known || changed.containsKey(key)) {
                 write(key, null);
             }
@@ -187,6 +214,12 @@ public final class StateTable {
         }
         if (value instanceof Long offset) {
             return StoreRecords.value(offset);
+        }
+        if (value instanceof LagSample sample) {
+            return StoreRecords.value(sample);
+        }
+        if (value instanceof LagClock clock) {
+            return StoreRecords.value(clock);
         }
         if (value instanceof Cuts cuts) {
             return StoreRecords.value(cuts);

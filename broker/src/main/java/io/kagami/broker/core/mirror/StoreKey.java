@@ -37,6 +37,22 @@ public sealed interface StoreKey {
      */
     record OfCuts(Uuid topicId, long incarnation, int partition) implements StoreKey {}
 
+    /** A partition's lag. Like the next key, it is in the shard of the mirror's coordinator. */
+    record OfLag(String mirror, Uuid topicId, long incarnation, int partition) implements StoreKey {}
+
+    /** The time base of a mirror's lags. It belongs to no partition. */
+    record OfLagClock(String mirror) implements StoreKey {
+        @Override
+        public Uuid topicId() {
+            return Uuid.ZERO_UUID;
+        }
+
+        @Override
+        public int partition() {
+            return -1;
+        }
+    }
+
     /** Which of {@code shards} partitions has it; stable, durable. All kinds of one partition from one incarnation to the next meet. */
     default int shard(int shards) {
         long id = topicId().getMostSignificantBits() ^ topicId().getLeastSignificantBits();

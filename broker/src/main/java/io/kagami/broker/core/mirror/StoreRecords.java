@@ -3,6 +3,8 @@ package io.kagami.broker.core.mirror;
 import io.kagami.broker.core.cluster.ByteReader;
 import io.kagami.broker.core.cluster.ByteWriter;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.LagClock;
+import io.kagami.mirror.core.LagSample;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
@@ -11,7 +13,9 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Function;
 
 /**
@@ -23,6 +27,8 @@ public final class StoreRecords {
     private static final short POSITION = 2;
     private static final short SYNCED = 3;
     private static final short CUTS = 4;
+    private static final short LAG = 5;
+    private static final short LAG_CLOCK = 6;
     private static final short VERSION = 0;
     /** Appends the recovery index to a state. A state without one is written as version 0. */
     private static final short RECOVERED_STATE_VERSION = 1;
@@ -53,6 +59,14 @@ public final class StoreRecords {
                     .uuid(of.topicId())
                     .int64(of.incarnation())
                     .int32(of.partition());
+        } else if (key instanceof StoreKey.OfLag of) {
+            out.int16(LAG)
+                    .string(of.mirror())
+                    .uuid(of.topicId())
+                    .int64(of.incarnation())
+                    .int32(of.partition());
+        } else if (key instanceof StoreKey.OfLagClock of) {
+            out.int16(LAG_CLOCK).string(of.mirror());
         } else if (key instanceof StoreKey.OfCuts of) {
             out.int16(CUTS).uuid(of.topicId()).int64(of.incarnation()).int32(of.partition());
         } else {
@@ -101,6 +115,42 @@ public final class StoreRecords {
                 .toBytes();
     }
 
+    static byte[] value(LagSample sample) {
+        return new ByteWriter()
+                .int16(VERSION)
+                .int64(sample.sourceEnd())
+                .int64(sample.measuredAtMs())
+                .int64(sample.completeEnd())
+                .int64(sample.completeAtMs())
+                .int64(sample.offsetsAtMs())
+                .toBytes();
+    }
+
+    static LagSample lag(byte[] bytes) {
+        return read("lag", bytes, in -> {
+            requireVersion(in);
+            return new LagSample(in.int64(), in.int64(), in.int64(), in.int64(), in.int64());
+        });
+    }
+
+    static byte[] value(LagClock clock) {
+        ByteWriter out = new ByteWriter().int16(VERSION).int64(clock.nowMs());
+        out.list(new TreeMap<>(clock.wallMs()).entrySet(), node -> out.int32(node.getKey())
+                .int64(node.getValue()));
+        return out.int64(clock.idleAtMs()).int64(clock.offsetsAtMs()).toBytes();
+    }
+
+    static LagClock lagClock(byte[] bytes) {
+        return read("lag clock", bytes, in -> {
+            requireVersion(in);
+            long nowMs = in.int64();
+            Map<Integer, Long> wallMs = new TreeMap<>();
+            in.list(() -> Map.entry(in.int32(), in.int64()))
+                    .forEach(node -> wallMs.put(node.getKey(), node.getValue()));
+            return new LagClock(nowMs, wallMs, in.int64(), in.int64());
+        });
+    }
+
     public static byte[] value(Cuts cuts) {
         ByteWriter out = new ByteWriter().int16(VERSION);
         return out.list(cuts.all(), cut -> out.int64(cut.offset()).int64(cut.atMs()))
@@ -137,6 +187,8 @@ public final class StoreRecords {
                 case POSITION -> new StoreKey.OfPosition(in.string(), in.uuid(), in.int32());
                 case SYNCED ->
                     new StoreKey.OfSynced(in.string(), LongNames.share(in.string()), in.uuid(), in.int64(), in.int32());
+                case LAG -> new StoreKey.OfLag(in.string(), in.uuid(), in.int64(), in.int32());
+                case LAG_CLOCK -> new StoreKey.OfLagClock(in.string());
                 case CUTS -> new StoreKey.OfCuts(in.uuid(), in.int64(), in.int32());
                 default ->
                     throw new IllegalStateException("unknown type of mirror record: " + type

@@ -11,11 +11,17 @@ public final class StoredKeys {
     private StoredKeys() {}
 
     public static boolean isCurrent(ClusterImage image, StoreKey key) {
+        if (key instanceof StoreKey.OfLagClock of) {
+            return image.mirrors().containsKey(of.mirror());
+        }
         TopicImage topic = image.topic(key.topicId()).orElse(null);
         if (topic == null || key.partition() >= topic.partitions()) {
             return false;
         }
         if (key instanceof StoreKey.OfSynced of) {
+            return of.incarnation() == topic.incarnation() && of.mirror().equals(topic.mirror());
+        }
+        if (key instanceof StoreKey.OfLag of) {
             return of.incarnation() == topic.incarnation() && of.mirror().equals(topic.mirror());
         }
         if (key instanceof StoreKey.OfCuts of) {

@@ -203,6 +203,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     }
 
     @Override
+    public boolean hasFormat8() {
+        return cluster.image().brokers().hasFormat8();
+    }
+
+    @Override
     public Leadership leadership() {
         return leadership;
     }

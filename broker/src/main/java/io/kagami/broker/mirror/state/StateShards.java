@@ -69,6 +69,8 @@ final class StateShards implements StateCalls, AutoCloseable {
                     new ConcurrentHashMap<>(),
                     new ConcurrentHashMap<>(),
                     new ConcurrentHashMap<>(),
+                    new ConcurrentHashMap<>(),
+                    new ConcurrentHashMap<>(),
                     new ConcurrentHashMap<>());
         }
 
@@ -306,12 +308,21 @@ final class StateShards implements StateCalls, AutoCloseable {
         });
     }
 
+    /** Reads a shard that this broker leads, after all earlier writes. */
+    <T> CompletionStage<T> readHere(int shard, Function<StateTable, T> read) {
+        return afterEarlierWrites(shard, held -> read.apply(held.shown));
+    }
+
+    <T> CompletionStage<T> writeHere(int shard, Function<StateTable.Batch, T> write) {
+        return shards.get(shard).submit(writes -> write.apply(writes.batch()));
+    }
+
     /** Decides on the shard's loop, so that it cannot delete what was written for a newer image. */
     private void forgetObsolete(Shard<Writes, Held> shard) {
         shard.submit(writes -> {
                     ClusterImage image = cluster.image();
                     StateTable table = shard.contents().shown;
-                    Stream.of(table.states(), table.synced(), table.cuts())
+                    Stream.of(table.states(), table.synced(), table.cuts(), table.lags(), table.lagClocks())
                             .<StoreKey>flatMap(records -> records.keySet().stream())
                             .filter(key -> !StoredKeys.isCurrent(image, key))
                             .takeWhile(key -> writes.bytes() < GroupCommit.BATCH_BYTES_MAX)

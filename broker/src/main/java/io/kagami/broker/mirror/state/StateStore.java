@@ -28,6 +28,7 @@ import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorJournal;
 import io.kagami.mirror.ports.MirrorJournal.Fenced;
@@ -134,6 +135,10 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     @Override
     public CompletionStage<Void> loaded() {
         return loaded;
+    }
+
+    public LagStore lags() {
+        return new StoredLags(cluster, local);
     }
 
     /** False while this broker reads its shards at startup. */

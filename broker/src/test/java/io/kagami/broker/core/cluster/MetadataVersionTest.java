@@ -26,6 +26,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
 import io.kagami.broker.core.cluster.ReplicationChange.TruncationPoint;
 import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Permit;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
@@ -113,6 +114,18 @@ class MetadataVersionTest {
         cluster.apply(new PartitionsReassigned(List.of(new Reassignment(PARTITION, List.of(1, 2)))));
         assertThat(cluster.partition().replicas()).hasSize(replicas);
         assertThat(cluster.partition().mirroring().pending()).hasSize(pendingTruncations);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"5 5, RECOPY, false", "5 6, RECOPY, false", "6 6, RECOPY, true", "6 6, FROM_SCRATCH, true"})
+    void aPauseMarksAnUnfinishedRecopyFromVersion6(String versions, Permit permit, boolean marked) {
+        registerAll(versions);
+        cluster.apply(MIRROR);
+        cluster.apply(new TopicCreated("t", TOPIC, List.of(0), Map.of(), "m", TOPIC, List.of(List.of(1, 2))));
+        cluster.apply(new DesiredSet("m", List.of("t"), Desired.MIRRORING, Set.of(Permit.RECOVER, permit)));
+        cluster.apply(new DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of()));
+        ClusterState read = ClusterSnapshot.decode(ClusterSnapshot.encode(cluster.state()));
+        assertThat(read.topics().get("t").permits()).isEqualTo(marked ? Set.of(Permit.RECOPYING) : Set.of());
     }
 
     static Stream<ClusterRecord> changesAfterAStop() {

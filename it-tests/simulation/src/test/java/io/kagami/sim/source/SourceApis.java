@@ -11,6 +11,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
@@ -144,7 +145,11 @@ record SourceApis(Source source, int self) {
                                     .setConfigSource((byte) 4));
                 }
             });
-            body.results().add(result.setErrorCode(source.configsError.code()));
+            Errors error =
+                    source.topics.containsKey(r.resourceName()) || r.resourceType() != ConfigResource.Type.TOPIC.id()
+                            ? source.configsError
+                            : Errors.UNKNOWN_TOPIC_OR_PARTITION;
+            body.results().add(result.setErrorCode(error.code()));
         });
         return body;
     }

@@ -1,0 +1,58 @@
+package io.kagami.broker.mirror.state;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.mirror.StateTable;
+import io.kagami.broker.core.mirror.StoreKey;
+import io.kagami.broker.core.mirror.StoredKeys;
+import io.kagami.log.disk.Checkpoint;
+import io.kagami.mirror.core.LagClock;
+import io.kagami.mirror.core.LagSample;
+import io.kagami.mirror.ports.LagStore;
+import io.kagami.mirror.ports.MirrorPartition;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Keeps a mirror's lag figures in the shard whose leader is its coordinator, so that a checkpoint takes one commit and no call. Thread-safe. */
+record StoredLags(Cluster cluster, StateShards shards) implements LagStore {
+    /** Composing on this stage turns the refusal of a shard into a failed stage. */
+    private CompletionStage<Integer> shardOf(String mirror) {
+        return CompletableFuture.completedFuture(mirror).thenApply(cluster.image()::coordinatorShardNumber);
+    }
+
+    @Override
+    public CompletionStage<Checkpoint> loadLag(String mirror) {
+        return shardOf(mirror).thenCompose(shard -> shards.readHere(shard, table -> read(table, mirror)));
+    }
+
+    private Checkpoint read(StateTable table, String mirror) {
+        ClusterImage image = cluster.image();
+        LagClock clock = table.lagClocks().getOrDefault(new StoreKey.OfLagClock(mirror), LagClock.INITIAL);
+        Map<MirrorPartition, LagSample> samples = new HashMap<>();
+        table.lags().forEach((key, sample) -> {
+            if (key.mirror().equals(mirror) && StoredKeys.isCurrent(image, key)) {
+                String topic = image.topic(key.topicId()).orElseThrow().name();
+                samples.put(new MirrorPartition(mirror, topic, key.topicId(), key.partition()), sample);
+            }
+        });
+        return new Checkpoint(clock, samples);
+    }
+
+    @Override
+    public CompletionStage<Void> putLag(String mirror, Checkpoint changes) {
+        return shardOf(mirror).thenCompose(shard -> shards.writeHere(shard, batch -> write(batch, mirror, changes)));
+    }
+
+    private Void write(StateTable.Batch batch, String mirror, Checkpoint changes) {
+        Map<StoreKey.OfLag, LagSample> rows = new HashMap<>();
+        changes.samples().forEach((id, sample) -> cluster.image()
+                .topic(id.topicId())
+                .filter(topic -> mirror.equals(topic.mirror()))
+                .ifPresent(topic ->
+                        rows.put(new StoreKey.OfLag(mirror, topic.id(), topic.incarnation(), id.partition()), sample)));
+        batch.putLag(new StoreKey.OfLagClock(mirror), changes.clock(), rows);
+        return null;
+    }
+}

@@ -1,0 +1,62 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+/** A failover needs --force for exactly as long as a recopy is unfinished. */
+class RecopyGuardTest {
+    private static void assertGuarded(MirrorWorld world) {
+        assertThat(Stops.result(world.operator.stop("t1"), "t1").causes())
+                .containsExactly(StatusCode.STOP_OF_RECOPY.of("m"));
+    }
+
+    @Test
+    void noCommandOrRestartEndsTheGuardButCatchingUpDoes() {
+        MirrorWorld.simulate(1, 3, Map.of(), world -> {
+            world.source.produce(Stops.mirrored(world), 100);
+            world.awaitEqual();
+            ok(world.operator.alter("throttle.rate", "1"));
+            ok(world.operator.recover("t1", Permit.RECOPY));
+            world.run(2_000);
+            ok(world.operator.recover("t1"));
+            assertGuarded(world);
+            ok(world.operator.pause("t1"));
+            assertGuarded(world);
+            ok(world.operator.resume("t1"));
+            assertGuarded(world);
+            ok(world.operator.alter("topics.exclude", "t1"));
+            world.awaitPhase("t1", Phase.PAUSED);
+            world.crash(false);
+            world.run(5_000);
+            assertGuarded(world);
+
+            ok(world.operator.alter("topics.exclude", null));
+            ok(world.operator.alter("throttle.rate", null));
+            ok(world.operator.resume("t1"));
+            world.await(
+                    "the end of the recopy", () -> world.topic("t1").permits().isEmpty());
+            world.assertEqual();
+            assertThat(world.ledger()).hasSize(1);
+            ok(world.operator.stop("t1"));
+        });
+    }
+
+    @Test
+    void aFinishedRecopyStaysFinishedThroughAPauseAndARestart() {
+        MirrorWorld.simulate(world -> {
+            Stops.mirrored(world);
+            ok(world.operator.recover("t1", Permit.RECOPY));
+            world.run(5_000);
+            ok(world.operator.pause("t1"));
+            world.source.stopAll();
+            world.crash(false);
+            ok(world.operator.stop("t1"));
+        });
+    }
+}

@@ -1,0 +1,17 @@
+package io.kagami.mirror.ports;
+
+import io.kagami.mirror.core.LagClock;
+import io.kagami.mirror.core.LagSample;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/** The lag figures that a mirror's coordinator leaves to its successors. A write requires format version 8. Any thread; nothing blocks. */
+public interface LagStore {
+    record Checkpoint(LagClock clock, Map<MirrorPartition, LagSample> samples) {}
+
+    /** No write of an earlier coordinator is accepted afterwards. */
+    CompletionStage<Checkpoint> loadLag(String mirror);
+
+    /** Commits the samples together with the clock. It fails unless this node is the coordinator. */
+    CompletionStage<Void> putLag(String mirror, Checkpoint changes);
+}
