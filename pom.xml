@@ -57,6 +57,9 @@
     <errorprone.version>2.42.0</errorprone.version>
     <palantir.version>2.71.0</palantir.version>
 
+    <!-- -path: Chronicle's manifest lists jars that are not beside it; -processing: no processor claims JUnit's annotations -->
+    <javac.warnings>-Xlint:all,-processing,-path</javac.warnings>
+
     <!-- Checks for libraries that Kagami does not use, such as Android, AutoValue, Guava, Guice, Joda, JUnit 4, Mockito, Protobuf and Truth.
          They can find nothing, but each one inspects every call. -->
     <errorprone.foreign>
@@ -197,8 +200,7 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <!-- -path: Chronicle's manifest lists jars that are not beside it; -processing: no processor claims JUnit's annotations -->
-              <arg>-Xlint:all,-processing,-path</arg>
+              <arg>${javac.warnings}</arg>
               <arg>-Werror</arg>
               <!-- Linking the default invokedynamic concatenations takes a noticeable part of a cold start. -->
               <arg>-XDstringConcat=inline</arg>
@@ -293,6 +295,28 @@
       <!-- also active with -Dtest, so that a named test runs whatever its tier -->
       <activation><property><name>test</name></property></activation>
       <properties><test.excluded.tags></test.excluded.tags></properties>
+    </profile>
+    <profile>
+      <!-- The launcher's build. It has its own directory, because a later build would not lint classes that are up to date. -->
+      <id>unlinted</id>
+      <properties>
+        <unlinted.directory>unlinted</unlinted.directory>
+        <javac.warnings>-Xlint:none</javac.warnings>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <directory>${project.basedir}/target/${unlinted.directory}</directory>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId><artifactId>maven-compiler-plugin</artifactId>
+            <configuration>
+              <compilerArgs combine.self="override"><arg>${javac.warnings}</arg><arg>-XDstringConcat=inline</arg></compilerArgs>
+              <annotationProcessorPaths combine.self="override"/>
+              <proc>none</proc>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -48,7 +48,7 @@
             <phase>package</phase>
             <goals><goal>copy-resources</goal></goals>
             <configuration>
-              <outputDirectory>${project.build.directory}/kagami</outputDirectory>
+              <outputDirectory>${project.basedir}/target/kagami</outputDirectory>
               <resources><resource><directory>src/built</directory><filtering>true</filtering></resource></resources>
             </configuration>
           </execution>
@@ -56,6 +56,8 @@
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId><artifactId>maven-assembly-plugin</artifactId>
+        <!-- also in the profile unlinted -->
+        <configuration><outputDirectory>${project.basedir}/target</outputDirectory></configuration>
         <executions>
           <execution>
             <id>distribution-directory</id>

@@ -1,6 +1,6 @@
 package io.kagami.it.bench;
 
-import com.sun.nio.file.ExtendedOpenOption;
+import io.kagami.log.disk.DirectIo;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -28,7 +28,7 @@ final class PlainWrite {
     static Map<String, Double> measure(Path dir, long bytes) throws IOException {
         Map<String, Double> figures = new LinkedHashMap<>();
         if (Set.of("ext4", "xfs").contains(Files.getFileStore(dir.getParent()).type())) {
-            figures.put("direct MB/s", rate(dir, bytes, ExtendedOpenOption.DIRECT));
+            figures.put("direct MB/s", rate(dir, bytes, DirectIo.option()));
             Machine.settle();
         }
         figures.put("buffered MB/s", rate(dir, bytes));

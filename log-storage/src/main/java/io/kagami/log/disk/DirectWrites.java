@@ -1,6 +1,5 @@
 package io.kagami.log.disk;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -75,7 +74,7 @@ final class DirectWrites {
     private int writeBlocks(Path file, ByteBuffer blocks, long position) throws IOException {
         FileChannel channel;
         try {
-            channel = FileChannel.open(file, StandardOpenOption.WRITE, ExtendedOpenOption.DIRECT);
+            channel = FileChannel.open(file, StandardOpenOption.WRITE, DirectIo.option());
         } catch (IOException | UnsupportedOperationException e) {
             LOG.debug("{} cannot be opened for direct I/O", file, e);
             return 0;

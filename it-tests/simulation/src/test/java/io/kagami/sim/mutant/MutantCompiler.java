@@ -45,7 +45,16 @@ final class MutantCompiler {
                         null,
                         new Output(classes),
                         errors::append,
-                        List.of("-proc:none", "-nowarn", "-Xlint:none", "-classpath", classPath),
+                        List.of(
+                                "-source",
+                                "17",
+                                "-target",
+                                "17",
+                                "-proc:none",
+                                "-nowarn",
+                                "-Xlint:none",
+                                "-classpath",
+                                classPath),
                         null,
                         sources.entrySet().stream()
                                 .map(source -> new Source(source.getKey(), source.getValue()))

@@ -36,7 +36,7 @@ public abstract class SimProcess implements Platform {
     private boolean alive = true;
     private boolean paused;
 
-    @SuppressWarnings("ConstructorLeaksThis")
+    @SuppressWarnings({"ConstructorLeaksThis", "this-escape"})
     protected SimProcess(Scheduler scheduler, String name) {
         this.scheduler = scheduler;
         this.name = name;
