@@ -22,6 +22,8 @@ import io.kagami.broker.api.security.MirrorAudit;
 import io.kagami.broker.api.security.SecurityApis;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.auth.BrokerSecurity;
+import io.kagami.broker.check.NodeCheck;
+import io.kagami.broker.check.NodeFindings;
 import io.kagami.broker.clean.CleanerLoop;
 import io.kagami.broker.clean.CleanerMeters;
 import io.kagami.broker.clean.RecordRewriter;
@@ -133,6 +135,7 @@ public final class Broker implements AutoCloseable {
     private final Scrape exposition = new Scrape(registry);
     private final AtomicReference<Handler> apis = new AtomicReference<>();
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
+    private final NodeFindings findings = new NodeFindings();
     private SocketServer server;
     private volatile RaftCluster cluster;
     private ClusterMember member;
@@ -512,7 +515,7 @@ public final class Broker implements AutoCloseable {
                 HungDiskHandler.around(
                         config.nodeId(), id -> cluster.applied().brokers().isActive(id), hungDisks),
                 config.cluster().interBrokerListener(),
-                mirrors.handlers(admission, options.lazyTopics()));
+                mirrors.handlers(admission, options.lazyTopics(), new NodeCheck(cluster, mirrors.calls(), findings)));
         families.add(commands.handlers());
         families.add(MetadataApis.handlers(
                 cluster,

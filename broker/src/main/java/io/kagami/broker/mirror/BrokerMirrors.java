@@ -6,6 +6,7 @@ import io.kagami.broker.api.mirrors.LedgerHandler;
 import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.api.mirrors.PushHandler;
 import io.kagami.broker.api.mirrors.StateHandler;
+import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.coordinator.CoordinatorGroups;
@@ -231,12 +232,20 @@ public final class BrokerMirrors implements AutoCloseable {
         }
     }
 
-    public CommandTable.Handlers handlers(ConfigAdmission admission, List<InspectionHandler.LazyTopic> lazyTopics) {
+    public CommandTable.Handlers handlers(
+            ConfigAdmission admission, List<InspectionHandler.LazyTopic> lazyTopics, NodeCheck nodes) {
         return new CommandTable.Handlers(
                 new MirrorHandler(cluster, engine, engine, admission),
                 new PushHandler(cluster, engine),
                 new InspectionHandler(
-                        cluster, lazyTopics, engine, inspections, admission, partitions::fullDisks, verifier::verify),
+                        cluster,
+                        lazyTopics,
+                        engine,
+                        inspections,
+                        admission,
+                        partitions::fullDisks,
+                        nodes,
+                        verifier::verify),
                 new LedgerHandler(cluster, ledger),
                 new StateHandler(cluster, states, local),
                 calls::handle);

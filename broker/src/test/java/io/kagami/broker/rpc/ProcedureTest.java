@@ -26,6 +26,7 @@ class ProcedureTest {
             strings = {
                 "io.kagami.mirror.peer.LeaderCalls",
                 "io.kagami.mirror.peer.CoordinatorCalls",
+                "io.kagami.broker.check.NodeReports",
                 "io.kagami.broker.disk.DiskReports",
                 "io.kagami.broker.metrics.HighWatermarks",
                 "io.kagami.broker.mirror.ledger.LedgerCalls",

@@ -96,6 +96,15 @@ public enum Remedy {
             "If the leader has changed, move the leadership back and recover the topic. Otherwise push it with --recreate"),
     GRANT_WRITE("Add that ACL on the source"),
     REPAIR_OR_STOP("Fix the cause, or use kagami mirrors failover if the source is lost"),
+    CHECK_NODE("Check again when the node responds and runs the same release"),
+    FREE_COORDINATOR(
+            "Raise the heap or coordinator.state.max.bytes, or delete unused groups and add them to groups.exclude"),
+    RAISE_HEAP("Raise -Xmx in KAGAMI_HEAP_OPTS, or reassign replicas to other brokers"),
+    FIT_HEAP("Raise -Xmx in KAGAMI_HEAP_OPTS, or lower coordinator.state.max.bytes or log.cleaner.dedupe.buffer.size"),
+    FEWER_PRODUCERS("Reuse producers, lower producer.id.expiration.ms, or raise the heap"),
+    FEWER_IDS("Delete unused groups and add them to groups.exclude, or lower transactional.id.expiration.ms"),
+    RAISE_FILES("Raise ulimit -n"),
+    RAISE_CONNECTIONS("Raise max.connections"),
     MOVE_BACK("Restart them with the source as bootstrap.servers"),
     MOVE_AT_DRAIN(
             "Keep transactional producers on the source, stop them for the drain, and then start them on this cluster"),

@@ -275,6 +275,32 @@ public enum StatusCode {
     LEDGER_ENTRIES("the loss ledger has {count} {kind}", Remedy.READ_LEDGER),
     QUORUM_UNAVAILABLE("{reason}"),
     QUORUM_AT_RISK("{reason}"),
+    NODE_UNCHECKED("its limits and logs were not checked: {reason}", Remedy.CHECK_NODE),
+    FINDINGS_OMITTED("{count} more findings of this kind are not listed"),
+    COORDINATOR_FULL(
+            "groups and transactional IDs take {used} of {limit} bytes, so consumers and transactional producers may be refused",
+            Remedy.FREE_COORDINATOR),
+    COORDINATOR_NEAR_LIMIT(
+            "groups and transactional IDs need {needed} of {limit} bytes once a consumer joins each group<, if node {lostNode} fails>",
+            Remedy.FREE_COORDINATOR),
+    SHARD_NEAR_LIMIT(
+            "a coordinator partition has {used} of at most {limit} groups or transactional IDs", Remedy.FEWER_IDS),
+    HEAP_OVERCOMMITTED("the configured limits allow {used} bytes in a heap of {limit} bytes", Remedy.FIT_HEAP),
+    LOG_HEAP_NEAR_LIMIT(
+            "replicas and segments take about {used} bytes of heap, and their share is {limit} bytes",
+            Remedy.RAISE_HEAP),
+    REPLICAS_NEAR_LIMIT(
+            "the broker hosts {used} replicas, and refuses new topics and partitions above {limit}", Remedy.RAISE_HEAP),
+    SEGMENTS_NEAR_LIMIT(
+            "the logs have {used} segments, and roll late from {limit} on, which delays retention and compaction",
+            Remedy.RAISE_HEAP),
+    PRODUCERS_NEAR_LIMIT(
+            "the logs hold {used} of at most {limit} producer entries, and the retry of an evicted producer can be stored twice",
+            Remedy.FEWER_PRODUCERS),
+    FILES_NEAR_LIMIT(
+            "{used} file descriptors are open or reserved for logs, and connections are refused above {limit}",
+            Remedy.RAISE_FILES),
+    CONNECTIONS_NEAR_LIMIT("{used} of at most {limit} connections are open", Remedy.RAISE_CONNECTIONS),
     BELOW_MIN_ISR("the ISR is below min.insync.replicas, so a failover would wait", Remedy.RESTORE_REPLICAS),
     ISR_DISKS_FULL("the ISR is below min.insync.replicas, so a failover would wait", Remedy.FREE_DISKS),
     UNDER_REPLICATED("under-replicated"),

@@ -1,5 +1,6 @@
 package io.kagami.broker.api.mirrors;
 
+import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.core.cluster.ClusterRules;
@@ -49,6 +50,7 @@ public final class InspectionHandler {
     private final Inspections inspections;
     private final ConfigAdmission admission;
     private final Supplier<FullDisks> fullDisks;
+    private final NodeCheck nodes;
     private final Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records;
 
     public InspectionHandler(
@@ -58,6 +60,7 @@ public final class InspectionHandler {
             Inspections inspections,
             ConfigAdmission admission,
             Supplier<FullDisks> fullDisks,
+            NodeCheck nodes,
             Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records) {
         this.cluster = cluster;
         this.lazyTopics = lazyTopics;
@@ -65,6 +68,7 @@ public final class InspectionHandler {
         this.inspections = inspections;
         this.admission = admission;
         this.fullDisks = fullDisks;
+        this.nodes = nodes;
         this.records = records;
     }
 
@@ -118,7 +122,7 @@ public final class InspectionHandler {
         TopicRequest topics = selection(request);
         return coordinators
                 .atCoordinator(request.mirror(), coordinator -> coordinator.check(topics, maxLagMs))
-                .thenApply(checked -> {
+                .thenCombine(nodes.collect(), (checked, reports) -> {
                     List<MirrorFinding> findings = new ArrayList<>(checked.findings());
                     if (!cluster.quorum().problem().isEmpty()) {
                         Notice problem = StatusCode.QUORUM_UNAVAILABLE.of(
@@ -137,6 +141,7 @@ public final class InspectionHandler {
                     findings.addAll(FailoverReplicas.check(
                             cluster.image(), disks, QuorumHealth.of(cluster).down(), request.mirror(), selected));
                     findings.addAll(FailoverReplicas.checkUncreated(cluster.image(), lazyTopics));
+                    findings.addAll(NodeCheck.findings(reports, cluster.image(), request.mirror(), selected));
                     return checked.with(null, findings);
                 });
     }
