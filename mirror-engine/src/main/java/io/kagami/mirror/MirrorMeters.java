@@ -11,6 +11,7 @@ import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -96,6 +97,15 @@ public final class MirrorMeters {
         counters.bytes().increment((double) bytes);
         counters.records().increment((double) records);
         counters.batches().increment(batches);
+    }
+
+    /** Removes the counters of a topic that was deleted or has left the mirror. */
+    public void removeTopic(String topic) {
+        Optional.ofNullable(topics.remove(topic)).ifPresent(counters -> {
+            List<Meter> removed = List.of(counters.bytes(), counters.records(), counters.batches());
+            removed.forEach(registry::remove);
+            meters.removeAll(removed);
+        });
     }
 
     private TopicCounters topicCounters(String topic) {

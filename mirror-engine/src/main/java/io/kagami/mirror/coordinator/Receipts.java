@@ -144,6 +144,9 @@ final class Receipts {
     private void poll() {
         if (!closed) {
             if (!changes.get().isEmpty() || incomplete) {
+                latest.keySet().removeIf(topic -> mirror.cluster().topic(topic).isEmpty());
+                drained.keySet()
+                        .removeIf(id -> mirror.cluster().topic(id.topic()).isEmpty());
                 List<LocalTopic> lacking = mirror.cluster().topicsOf(mirror.name()).stream()
                         .filter(topic -> topic.desired() == Desired.STOPPED && of(topic) == null)
                         .toList();

@@ -30,6 +30,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -279,6 +280,11 @@ final class SourceFetcher implements CatchUp.Owner, SessionMeasurement {
     void remove(PartitionFetch part) {
         if (parts.remove(part.sourceKey()) != null && part.sourceKey().topicId().equals(Uuid.ZERO_UUID)) {
             withoutId--;
+        }
+        // A topic can have further partitions here, so the unused names are dropped together.
+        if (names.size() > 2 * parts.size()) {
+            names.keySet()
+                    .retainAll(parts.keySet().stream().map(SourceKey::topicId).collect(Collectors.toSet()));
         }
         session.remove(part.sourceKey());
         unreported.remove(part);

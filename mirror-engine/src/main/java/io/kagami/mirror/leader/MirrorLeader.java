@@ -143,6 +143,10 @@ public final class MirrorLeader implements LeaderCalls {
                 shared.lag().leaderless(id, false);
             }
         }
+        if (after == null) {
+            mirror.meters().removeTopic(delta.name());
+            shared.source().forget(delta.name());
+        }
     }
 
     /** What the partitions remember of the source is then out of date. */

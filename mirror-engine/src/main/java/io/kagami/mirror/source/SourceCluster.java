@@ -113,7 +113,8 @@ public final class SourceCluster {
     /** Requests the named topics, or all for null. Exactly one consumer runs, on the loop; {@code ok} only after the cluster id is pinned and verified. */
     public void metadata(Collection<String> names, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
         ClusterClient used = client;
-        mirror.onLoop(used.metadata(names), metadata -> accept(metadata, ok, failed), failure -> {
+        Consumer<ClusterMetadata> accepted = names == null ? ok.andThen(this::forgetUnlisted) : ok;
+        mirror.onLoop(used.metadata(names), metadata -> accept(metadata, accepted, failed), failure -> {
             if (used != client) {
                 metadata(names, ok, failed);
                 return;
@@ -257,6 +258,21 @@ public final class SourceCluster {
         reliableEpochs = metadata.reliableEpochs();
         metadata.topics().values().forEach(this::learn);
         ok.accept(metadata);
+    }
+
+    private void forgetUnlisted(ClusterMetadata all) {
+        topics.keySet().stream()
+                .filter(name -> !all.topics().containsKey(name))
+                .toList()
+                .forEach(this::forget);
+    }
+
+    /** Drops the source's metadata of a topic, unless the destination has one with that name. */
+    public void forget(String topic) {
+        if (mirror.cluster().topic(topic).isEmpty()) {
+            topics.remove(topic);
+            epochRegression.remove(topic);
+        }
     }
 
     private void learn(ClusterMetadata.Topic topic) {
