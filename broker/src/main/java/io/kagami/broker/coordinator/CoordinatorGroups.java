@@ -3,11 +3,13 @@ package io.kagami.broker.coordinator;
 import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.OffsetMoves;
+import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.mirror.ports.LocalGroups.Retention;
 import io.kagami.mirror.ports.LocalGroups.Rewound;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.protocol.Causes;
@@ -163,8 +165,8 @@ public final class CoordinatorGroups {
     }
 
     private static String hint(Errors error) {
-        return error == Errors.COORDINATOR_NOT_AVAILABLE
-                ? "; if the coordinator has reached its memory limit, delete unused groups, raise coordinator.state.max.bytes or add the group to groups.exclude"
+        return error == Errors.POLICY_VIOLATION
+                ? "; the coordinator has no room for further synced offsets, so delete unused groups, raise coordinator.state.max.bytes or add the group to groups.exclude"
                 : "";
     }
 
@@ -197,6 +199,27 @@ public final class CoordinatorGroups {
                 .thenApply(CoordinatorGroups::deleted);
     }
 
+    /** As {@link #delete}, for the offsets whose retention has passed. */
+    public CompletionStage<Void> expire(
+            int shardId, String group, Map<At, Change> changes, BiPredicate<At, Change> current) {
+        OffsetRetention released = (same, topic, partition) -> {
+            At at = new At(topic, partition);
+            return changes.containsKey(at) && current.test(at, changes.get(at))
+                    ? OffsetRetention.NO_DELAY
+                    : OffsetRetention.NOT_STARTED;
+        };
+        return on(
+                        shardId,
+                        host -> host.change(
+                                OffsetDeleteResponseData.class,
+                                (shard, token, now) -> shard.onMirrorExpiry(token, group, released, host.settledMs())))
+                .thenAccept(CoordinatorGroups::requireSuccess);
+    }
+
+    public Retention retention() {
+        return coordinator.retention();
+    }
+
     private static OffsetDeleteRequestData deletion(
             String group, Map<At, Change> changes, BiPredicate<At, Change> current, Standing now) {
         Map<String, OffsetDeleteRequestTopic> topics = new TreeMap<>();
@@ -212,11 +235,15 @@ public final class CoordinatorGroups {
         return request;
     }
 
-    private static Set<At> deleted(OffsetDeleteResponseData reply) {
+    private static void requireSuccess(OffsetDeleteResponseData reply) {
         if (reply.errorCode() != 0) {
             throw new Refused(
                     reply.errorCode(), Errors.forCode(reply.errorCode()).name());
         }
+    }
+
+    private static Set<At> deleted(OffsetDeleteResponseData reply) {
+        requireSuccess(reply);
         return reply.topics().stream()
                 .flatMap(topic -> topic.partitions().stream()
                         .filter(row -> row.errorCode() == 0)

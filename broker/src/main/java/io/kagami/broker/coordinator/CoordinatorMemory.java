@@ -17,6 +17,7 @@ public final class CoordinatorMemory {
     private final long limit;
     private final LongSupplier awakeMs;
     private final AtomicLong used = new AtomicLong();
+    private final AtomicLong usedByOffsets = new AtomicLong();
     private final AtomicLong nextWarningMs = new AtomicLong(Long.MIN_VALUE);
 
     /** @param limit in bytes, or 0 for a quarter of the maximum heap */
@@ -37,8 +38,11 @@ public final class CoordinatorMemory {
         return new Share();
     }
 
-    private boolean reserve(long bytes, boolean existing) {
-        long excessMax = existing ? limit / RESERVE_DIVISOR : 0;
+    private long excessMax(boolean existing) {
+        return existing ? limit / RESERVE_DIVISOR : 0;
+    }
+
+    private boolean reserve(long bytes, long excessMax) {
         long before = used.getAndUpdate(now -> now + bytes - limit <= excessMax ? now + bytes : now);
         if (before + bytes - limit <= excessMax) {
             return true;
@@ -59,10 +63,21 @@ public final class CoordinatorMemory {
     /** The part of one shard, used on its loop only. What it grants is reserved until {@link #settle}, so that two shards cannot take the same room. */
     final class Share implements Allowance {
         private long held;
+        private long heldByOffsets;
 
         @Override
+        public boolean grantsOffset(long bytes, boolean existing, boolean synced) {
+            return take(bytes, synced && !existing ? Allowance.syncedShare(limit) - limit : excessMax(existing));
+        }
+
+        /** Offsets count only up to the mirrors' share here, because a node that takes over the shards of another can have any amount of them. */
+        @Override
         public boolean grants(long bytes, boolean existing) {
-            boolean granted = reserve(bytes, existing);
+            return take(bytes, Math.max(excessMax(existing), usedByOffsets.get() - Allowance.syncedShare(limit)));
+        }
+
+        private boolean take(long bytes, long excessMax) {
+            boolean granted = reserve(bytes, excessMax);
             if (granted) {
                 held += bytes;
             }
@@ -70,7 +85,11 @@ public final class CoordinatorMemory {
         }
 
         /** @param bytes what the shard holds now, which may be above the limit */
-        void settle(long bytes) {
+        void settle(long bytes, long offsetBytes) {
+            if (offsetBytes != heldByOffsets) {
+                usedByOffsets.addAndGet(offsetBytes - heldByOffsets);
+                heldByOffsets = offsetBytes;
+            }
             if (bytes != held) {
                 used.addAndGet(bytes - held);
                 held = bytes;

@@ -11,6 +11,7 @@ import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.time.Clocks;
+import io.kagami.mirror.ports.LocalGroups.Retention;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -26,6 +27,9 @@ public final class GroupCoordinator implements AutoCloseable {
     private final CoordinatorTimerLoop timers = new CoordinatorTimerLoop();
     private final ShardedTopic<ShardHost> shards;
     private final CoordinatorMemory memory;
+    private final Clocks clocks;
+    private final long retentionMs;
+    private final long expiryMs;
     private volatile OffsetRetention retention;
     private volatile ForwardedTopics forwarded;
 
@@ -36,6 +40,7 @@ public final class GroupCoordinator implements AutoCloseable {
             GroupLimits limits,
             CoordinatorMemory memory,
             Supplier<ConsumerLimits> consumerLimits,
+            long expiryMs,
             Clocks clocks) {
         // The coordinator starts before the mirrors. If they have stored anything, no offset expires until they are up.
         long startMs = cluster.image().topics().keySet().stream().anyMatch(OwnTopics::reserved)
@@ -43,6 +48,9 @@ public final class GroupCoordinator implements AutoCloseable {
                 : OffsetRetention.NO_DELAY;
         this.retention = (group, name, partition) -> startMs;
         this.memory = memory;
+        this.clocks = clocks;
+        this.retentionMs = limits.offsetsRetentionMs();
+        this.expiryMs = expiryMs;
         this.forwarded = ForwardedTopics.of(cluster.image());
         this.shards = new ShardedTopic<>(
                 cluster,
@@ -76,7 +84,7 @@ public final class GroupCoordinator implements AutoCloseable {
             long expiryMs,
             Clocks clocks) {
         GroupCoordinator coordinator =
-                new GroupCoordinator(cluster, partitions, topic, limits, memory, consumerLimits, clocks);
+                new GroupCoordinator(cluster, partitions, topic, limits, memory, consumerLimits, expiryMs, clocks);
         coordinator.timers.every(LOOK_FOR_PARTITIONS_MS, coordinator.shards::openAll);
         coordinator.timers.every(
                 expiryMs, () -> coordinator.shards.open().forEach(host -> host.expire(coordinator.retention)));
@@ -94,6 +102,10 @@ public final class GroupCoordinator implements AutoCloseable {
     /** @param mirrors is called on the shards' loops */
     public void retainOffsets(OffsetRetention mirrors) {
         retention = mirrors;
+    }
+
+    Retention retention() {
+        return new Retention(clocks.settled().millis() - retentionMs, expiryMs);
     }
 
     private void onImage(ClusterImage before, ClusterImage after) {

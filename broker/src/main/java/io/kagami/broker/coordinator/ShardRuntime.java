@@ -195,7 +195,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
             return;
         }
         phase = Phase.CLOSED;
-        share.settle(0);
+        share.settle(0, 0);
         trouble = null;
         forget(Errors.NOT_COORDINATOR, name() + " has moved or is closing");
     }
@@ -390,7 +390,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** Reports the size of the shard, unless growth that was granted is still being appended. */
     private void settle() {
         if (phase != Phase.CLOSED && !appending) {
-            share.settle(shard.bytes());
+            share.settle(shard.bytes(), shard.offsetBytes());
         }
     }
 

@@ -13,17 +13,17 @@ class CoordinatorMemoryTest {
     void oneShardMayTakeEverythingAndAGrantIsReservedUntilItSettles() {
         assertThat(one.admits(1000, false)).isTrue();
         assertThat(other.admits(1, false)).isFalse();
-        one.settle(400);
+        one.settle(400, 0);
         assertThat(other.admits(600, false)).isTrue();
         assertThat(memory.used()).isEqualTo(1000);
     }
 
     @Test
     void onlyExistingStateMayUseTheReserve() {
-        one.settle(1000);
+        one.settle(1000, 0);
         assertThat(other.admits(251, true)).isFalse();
         assertThat(other.admits(250, true)).isTrue();
-        one.settle(5000);
+        one.settle(5000, 0);
         assertThat(other.admits(0, false)).isTrue();
         assertThat(memory.used()).isEqualTo(5250);
     }

@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.lang.reflect.Field;
@@ -33,6 +34,10 @@ public final class BrokerAccess {
     /** The bytes that all mirrors hold of {@code mirror.fetch.in.flight.max.bytes}. No request or metric shows them. */
     public static long fetchBytesInFlight(Broker broker) {
         return ((FlightBudget) field(field(field(broker, "runningMirrors"), "engine"), "budget")).used();
+    }
+
+    public static SyncedOffsets syncedOffsets(Broker broker) {
+        return (SyncedOffsets) field(field(broker, "runningMirrors"), "states");
     }
 
     private static Object field(Object owner, String name) {

@@ -4,6 +4,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The requests that a mirror's coordinator sends to one node, about the partitions that the node leads. A request is handled on metadata at least as
@@ -90,16 +92,22 @@ public interface LeaderCalls {
 
     record Commit(String group, List<FencedOffset> offsets) {}
 
-    /** @param error null on success */
-    record CommitResult(Set<At> applied, String error) {
+    /**
+     * @param error null on success
+     * @param noRoom whether the group coordinator has refused an offset for lack of memory
+     */
+    record CommitResult(Set<At> applied, String error, boolean noRoom) {
         CommitResult plus(CommitResult other) {
             Set<At> both = new HashSet<>(applied);
             both.addAll(other.applied);
-            return new CommitResult(both, error == null ? other.error : error);
+            return new CommitResult(both, error == null ? other.error : error, noRoom || other.noRoom);
         }
 
         static CommitResult failed(Throwable failure) {
-            return new CommitResult(Set.of(), Texts.reason(Causes.of(failure)));
+            return new CommitResult(
+                    Set.of(),
+                    Texts.reason(Causes.of(failure)),
+                    Refused.codeOf(Causes.of(failure)) == Errors.POLICY_VIOLATION.code());
         }
     }
 
@@ -108,7 +116,7 @@ public interface LeaderCalls {
         return Tasks.all(commits.stream()
                 .map(each -> commit(each.group(), each.offsets())
                         .handle((applied, failure) ->
-                                failure == null ? new CommitResult(applied, null) : CommitResult.failed(failure))
+                                failure == null ? new CommitResult(applied, null, false) : CommitResult.failed(failure))
                         .toCompletableFuture())
                 .toList());
     }

@@ -366,8 +366,8 @@ public final class PartitionLeaders {
                 WORK_TIMEOUT_MS,
                 (peer, led) -> peer.commitAll(List.copyOf(share(commits, led).values())),
                 responses -> {
-                    List<CommitResult> results =
-                            new ArrayList<>(Collections.nCopies(commits.size(), new CommitResult(Set.of(), null)));
+                    List<CommitResult> results = new ArrayList<>(
+                            Collections.nCopies(commits.size(), new CommitResult(Set.of(), null, false)));
                     for (Response<List<CommitResult>> response : responses) {
                         int next = 0;
                         for (int index : share(commits, response.partitions()).keySet()) {

@@ -50,11 +50,22 @@ public interface LocalGroups {
         }
     }
 
-    /** Atomically checks and commits the changes that still apply, and returns their partitions. */
+    /** Atomically checks and commits the changes that still apply, and returns their partitions. It fails with POLICY_VIOLATION if a new offset finds no room. */
     CompletionStage<Set<At>> commit(String group, Map<At, Change> changes);
 
     /** As {@link #commit}, but deletes the offsets. The changes have no target. */
     CompletionStage<Set<At>> delete(String group, Map<At, Change> changes);
+
+    /** As {@link #delete}, but only for offsets whose retention has passed by Kafka's rules. It does nothing until all nodes have format 8. */
+    CompletionStage<Void> expire(String group, Map<At, Change> changes);
+
+    /**
+     * @param cutoffMs the wall clock time of {@code offsets.retention.minutes} ago
+     * @param checkIntervalMs {@code offsets.retention.check.interval.ms}
+     */
+    record Retention(long cutoffMs, long checkIntervalMs) {}
+
+    Retention retention();
 
     /** Completes when all completed commits are on disk. */
     CompletionStage<Void> flush();

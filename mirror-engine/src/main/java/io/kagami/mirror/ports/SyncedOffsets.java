@@ -16,13 +16,39 @@ public interface SyncedOffsets {
      * @param topicId of the local topic
      */
     record Key(String group, Uuid topicId, int partition) {
+        private static final int GROUP_TYPE = -1;
+        private static final int GONE_TIME = -2;
+        private static final int REFUSAL = -3;
+
         /** Of no partition: the group's type on the source. It is deleted with the topic, and not stored during an upgrade. */
         public static Key ofGroupType(String group, Uuid topicId) {
-            return new Key(group, topicId, -1);
+            return new Key(group, topicId, GROUP_TYPE);
         }
 
         public boolean isGroupType() {
-            return partition < 0;
+            return partition == GROUP_TYPE;
+        }
+
+        /** Of no partition: when an offset of this group and topic last disappeared from the source. It is stored from format 8. */
+        public Key goneTime() {
+            return new Key(group, topicId, GONE_TIME);
+        }
+
+        public boolean isGoneTime() {
+            return partition == GONE_TIME;
+        }
+
+        /** Of no partition: the destination had no room for the group's offsets. It is stored from format 8. */
+        public static Key ofRefusal(String group, Uuid topicId) {
+            return new Key(group, topicId, REFUSAL);
+        }
+
+        public boolean isRefusal() {
+            return partition == REFUSAL;
+        }
+
+        public boolean isOffset() {
+            return group != null && partition >= 0;
         }
 
         /** Of no group: {@link io.kagami.mirror.core.Completeness} of the partition itself. */
@@ -42,4 +68,7 @@ public interface SyncedOffsets {
 
     /** Completes when the values are on disk; {@link #last} shows them then. */
     CompletionStage<Void> put(String mirror, Map<Key, Long> values);
+
+    /** Deletes keys that have a group, and completes as {@link #put} does. It does nothing until all nodes have format 8. */
+    CompletionStage<Void> remove(String mirror, List<Key> keys);
 }

@@ -228,6 +228,11 @@ public final class GroupComparison {
                 + (ofGroup.size() > 1 ? ", first of " + ofGroup.size() + " partitions" : "") + ")";
     }
 
+    void retain(Set<String> topics) {
+        differing.keySet().retainAll(topics);
+        failures.keySet().retainAll(topics);
+    }
+
     void forget(String topic) {
         differing.remove(topic);
         failures.remove(topic);

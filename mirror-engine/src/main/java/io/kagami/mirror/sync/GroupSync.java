@@ -57,6 +57,8 @@ final class GroupSync {
     private final SyncedGroups synced;
     private final PartitionLeaders leaders;
     private final UnsupportedGroups unsupported;
+    private final RefusedGroups refused;
+    private final OffsetExpiry expiry;
     /** By topic, when the last round began that synced all its offsets. It has only this coordinator's rounds. */
     private final Map<String, Long> syncedAtMs = new HashMap<>();
     /** Whether the last round that covered a topic did so without an error. */
@@ -82,12 +84,15 @@ final class GroupSync {
         this.synced = synced;
         this.leaders = leaders;
         this.unsupported = new UnsupportedGroups(mirror);
+        this.refused = new RefusedGroups(mirror, synced);
+        this.expiry = new OffsetExpiry(mirror, synced);
     }
 
     /** Requires that the store is loaded. */
     void load() {
         synced.load();
         unsupported.load();
+        refused.load();
     }
 
     /** The topic's offsets lack at most the source's commits of this long; -1 if that is not known. */
@@ -149,9 +154,15 @@ final class GroupSync {
         return notes;
     }
 
+    /** Names groups whose offsets for these topics found no room on the destination. */
+    List<Notice> refused(Collection<String> topics) {
+        return refused.notices(topics);
+    }
+
     /** Why the topic's offsets may differ from the source's in ways that no comparison shows. */
     List<Notice> differences(String topic) {
         List<Notice> notes = new ArrayList<>(unsynced());
+        notes.addAll(refused(List.of(topic)));
         if (!succeeded.getOrDefault(topic, false)
                 && !mirror.config().syncs().groups().isEmpty()) {
             notes.add(
@@ -162,6 +173,11 @@ final class GroupSync {
 
     private boolean isForwarded(String topic) {
         return mirror.cluster().topic(topic).filter(LocalTopic::isForwarded).isPresent();
+    }
+
+    void retain(Set<String> topics) {
+        succeeded.keySet().retainAll(topics);
+        syncedAtMs.keySet().retainAll(topics);
     }
 
     void forget(String topic) {
@@ -191,8 +207,13 @@ final class GroupSync {
         /** The long group IDs that are stored or were admitted in this round. */
         private final Set<String> longIds = new HashSet<>();
 
-        /** The logs when the round began; empty for a drain, which trusts no earlier status. */
-        private final Map<At, GroupRules.Log> logsAtStart = new HashMap<>();
+        private final Map<At, Position> logsAtStart = new HashMap<>();
+
+        /** The groups for which the source has returned an offset, or an error, that had no row or was gone. */
+        private final Set<String> appeared = new HashSet<>();
+
+        /** Whether this is a round of a drain, which trusts no earlier status. */
+        private boolean stable;
 
         private long longCharacters;
         private int groupCount;
@@ -205,20 +226,20 @@ final class GroupSync {
         }
 
         void start(StatusSnapshot statuses, boolean stable) {
+            this.stable = stable;
             Set<Uuid> all = new HashSet<>();
             for (PartitionStatus part : statuses.all().toList()) {
                 all.add(part.id().topicId());
                 if (part.phase() == Phase.MIRRORING) {
                     mirrored.add(part.at());
-                    part.log()
-                            .filter(log -> !stable)
-                            .ifPresent(log -> logsAtStart.put(part.at(), FencedOffset.range(log)));
+                    part.log().ifPresent(log -> logsAtStart.put(part.at(), log));
                     topics.put(part.id().topic(), part.id().topicId());
                 } else {
                     notMirroring(part.at());
                 }
             }
             synced.retain(all);
+            refused.beginRound(all);
             if (mirrored.isEmpty()) {
                 ended.accept(this);
                 return;
@@ -338,6 +359,10 @@ final class GroupSync {
                 }
                 offsets.errors().forEach((at, error) -> onError(group, at, error));
                 offsets.committed().forEach((at, value) -> items.add(new Item(key(group, at), at, value)));
+                if (!offsets.errors().isEmpty()
+                        || offsets.committed().keySet().stream().anyMatch(at -> synced.isAbsent(key(group, at)))) {
+                    appeared.add(group);
+                }
                 for (At at : known.getOrDefault(group, List.of())) {
                     SyncedOffset last =
                             offsets.has(at) || hidden.contains(at.topic()) ? null : synced.get(key(group, at));
@@ -346,12 +371,13 @@ final class GroupSync {
                     }
                 }
             });
-            readDestination(groups, standings -> {
+            Consumer<Map<String, Standing>> store = standings -> {
                 items.removeIf(item -> !standings.containsKey(item.key().group())
                         || confirmUnchanged(item, standings.get(item.key().group()), requestedAtMs));
                 readStatuses(items, statuses -> {
                     for (Item item : items) {
                         log(item, statuses)
+                                .filter(log -> !mayBeRefused(item, standings))
                                 .ifPresent(log -> toStore.put(
                                         item.key(), judge(item, standings, log).before()));
                     }
@@ -361,15 +387,23 @@ final class GroupSync {
                             () -> readStatuses(
                                     items, current -> commit(items, standings, current, requestedAtMs, next)));
                 });
-            });
+            };
+            expiry.onGone(toStore.keySet(), () -> readDestination(groups, store));
+        }
+
+        /** Such an offset gets its row only after the commit, so that a full coordinator causes no writes in every round. */
+        private boolean mayBeRefused(Item item, Map<String, Standing> standings) {
+            return refused.has(item.key().topicId())
+                    && standings.get(item.key().group()).offset(item.at()) < 0;
         }
 
         /** An offset that both clusters already have needs no commit, and so no newer status. Returns whether this is one. */
         private boolean confirmUnchanged(Item item, Standing standing, long requestedAtMs) {
             long offset = item.source().offset();
-            GroupRules.Log log = logsAtStart.get(item.at());
-            boolean unchanged = log != null
-                    && log.clamp(offset) == offset
+            Position log = logsAtStart.get(item.at());
+            boolean unchanged = !stable
+                    && log != null
+                    && FencedOffset.range(log).clamp(offset) == offset
                     && standing.offset(item.at()) == offset
                     && new SyncedOffset(offset, State.SYNCED).equals(synced.get(item.key()))
                     && !mirror.isRestoring(item.at().topic());
@@ -518,8 +552,12 @@ final class GroupSync {
                     }
                 });
             }
-            Runnable store = () -> synced.store(toStore, this::notStored, next);
-            commits.run(problems::failed, movedBack.isEmpty() ? store : () -> flush(store, next));
+            Runnable dropRefused = () -> {
+                commits.refused().forEach(refused::add);
+                synced.remove(commits.refused(), this::notStored, next);
+            };
+            Runnable store = () -> synced.store(toStore, this::notStored, dropRefused);
+            commits.run(problems::failed, movedBack.isEmpty() ? store : () -> flush(store, dropRefused));
         }
 
         /** Kafka Streams keeps its stream time in the metadata of an offset. */
@@ -557,7 +595,28 @@ final class GroupSync {
                 return;
             }
             unsupported.onListed(listed, complete);
-            unsupported.store(topics.values().iterator().next(), this::notStored, () -> ended.accept(this));
+            List<Uuid> inSync = topics.keySet().stream()
+                    .filter(topic -> problems.of(List.of(topic)).isEmpty())
+                    .map(topics::get)
+                    .toList();
+            unsupported.store(
+                    topics.values().iterator().next(),
+                    this::notStored,
+                    () -> refused.endRound(inSync, this::notStored, this::expire));
+        }
+
+        /** Only a complete read shows that an offset is still gone. A drain does not wait for the expiry unless it needs the room. */
+        private void expire() {
+            if (!complete || (stable && !refused.anyInRound())) {
+                ended.accept(this);
+                return;
+            }
+            Map<At, Position> logs = new HashMap<>(logsAtStart);
+            logs.keySet().removeIf(at -> source.faults().isDenied(AclOperation.DESCRIBE, at.topic()));
+            Set<String> unsettled = new HashSet<>(appeared);
+            unsettled.addAll(denied);
+            expiry.checkIfDue(
+                    new OffsetExpiry.Listing(topics, logs, unsettled, refused.anyInRound()), () -> ended.accept(this));
         }
 
         private void exact(Item item) {

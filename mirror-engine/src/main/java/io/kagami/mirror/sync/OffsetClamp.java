@@ -17,6 +17,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
@@ -131,6 +132,10 @@ final class OffsetClamp {
         return failures.containsKey(topic)
                 ? List.of(StatusCode.OFFSETS_NOT_CLAMPED.of(failures.get(topic)))
                 : List.of();
+    }
+
+    void retain(Set<String> topics) {
+        failures.keySet().retainAll(topics);
     }
 
     void forget(String topic) {

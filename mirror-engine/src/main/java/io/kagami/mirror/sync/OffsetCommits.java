@@ -5,6 +5,7 @@ import io.kagami.mirror.Windows;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
 import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
@@ -38,6 +39,7 @@ final class OffsetCommits {
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
     private final Map<Target, List<Entry>> entries = new LinkedHashMap<>();
+    private final List<SyncedOffsets.Key> refused = new ArrayList<>();
 
     OffsetCommits(MirrorContext mirror, PartitionLeaders leaders) {
         this.mirror = mirror;
@@ -71,6 +73,11 @@ final class OffsetCommits {
                 done);
     }
 
+    /** After {@link #run}, the new offsets of the commits for which a group coordinator had no room. */
+    List<SyncedOffsets.Key> refused() {
+        return refused;
+    }
+
     private static Commit request(List<Entry> commit) {
         return new Commit(
                 commit.get(0).group(), commit.stream().map(Entry::change).toList());
@@ -83,6 +90,13 @@ final class OffsetCommits {
                     report(entry, result.applied().contains(entry.change().at())));
         } else {
             Entry first = commit.get(0);
+            commit.stream()
+                    .map(Entry::change)
+                    .filter(change -> result.noRoom()
+                            && change.expected() < 0
+                            && !result.applied().contains(change.at()))
+                    .map(FencedOffset::partition)
+                    .forEach(id -> refused.add(new SyncedOffsets.Key(first.group(), id.topicId(), id.partition())));
             failed.accept(
                     first.change().partition().topic(),
                     "the offsets of group " + Printable.of(first.group())

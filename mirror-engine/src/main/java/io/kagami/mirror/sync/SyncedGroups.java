@@ -5,13 +5,17 @@ import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.LongNames;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 
 /** The stored source offsets of a mirror's groups, indexed by topic, and their ages. Used on the mirror's loop only. */
@@ -34,7 +38,7 @@ final class SyncedGroups {
     /** Requires that the store is loaded. */
     void load() {
         mirror.synced().groupKeys(mirror.name()).stream()
-                .filter(key -> !key.isGroupType())
+                .filter(SyncedOffsets.Key::isOffset)
                 .forEach(key -> index(key).putIfAbsent(key, NEVER));
     }
 
@@ -53,6 +57,12 @@ final class SyncedGroups {
         return stored.isEmpty() ? null : SyncedOffset.decode(stored.getAsLong());
     }
 
+    /** Whether the source had no such offset when it was last read. */
+    boolean isAbsent(SyncedOffsets.Key key) {
+        SyncedOffset last = get(key);
+        return last == null || last.state() == SyncedOffset.State.GONE;
+    }
+
     boolean has(Uuid topicId) {
         return topics.containsKey(topicId);
     }
@@ -69,20 +79,54 @@ final class SyncedGroups {
     /** Writes the values that differ from the stored ones. {@code done} also runs after a failure. */
     void store(Map<SyncedOffsets.Key, SyncedOffset> values, Consumer<Throwable> failed, Runnable done) {
         values.keySet().forEach(key -> index(key).putIfAbsent(key, NEVER));
+        Map<SyncedOffsets.Key, Long> encoded = new HashMap<>();
+        values.forEach((key, value) -> encoded.put(key, value.encode()));
+        put(encoded, failed, done);
+    }
+
+    /** As {@link #store}, for rows of any kind. */
+    void put(Map<SyncedOffsets.Key, Long> values, Consumer<Throwable> failed, Runnable done) {
         List<SyncedOffsets.Key> changed = values.keySet().stream()
-                .filter(key -> !values.get(key).equals(get(key)))
+                .filter(key -> !mirror.synced().last(mirror.name(), key).equals(OptionalLong.of(values.get(key))))
                 .toList();
+        write(
+                changed,
+                keys -> mirror.synced()
+                        .put(mirror.name(), keys.stream().collect(Collectors.toMap(key -> key, values::get))),
+                failed,
+                done);
+    }
+
+    /** Deletes rows of any kind. {@code done} also runs after a failure. */
+    void remove(Collection<SyncedOffsets.Key> rows, Consumer<Throwable> failed, Runnable done) {
+        write(
+                rows.stream().filter(this::isStored).toList(),
+                keys -> mirror.synced().remove(mirror.name(), keys),
+                failed,
+                () -> {
+                    rows.stream()
+                            .filter(key -> has(key.topicId()) && !isStored(key))
+                            .forEach(key -> index(key).remove(key));
+                    done.run();
+                });
+    }
+
+    private boolean isStored(SyncedOffsets.Key key) {
+        return mirror.synced().last(mirror.name(), key).isPresent();
+    }
+
+    private void write(
+            List<SyncedOffsets.Key> rows,
+            Function<List<SyncedOffsets.Key>, CompletionStage<Void>> call,
+            Consumer<Throwable> failed,
+            Runnable done) {
         Windows.run(
-                Windows.split(changed, OFFSETS_PER_WRITE, GROUP_BYTES_PER_WRITE, key -> LongNames.bytes(key.group())),
+                Windows.split(rows, OFFSETS_PER_WRITE, GROUP_BYTES_PER_WRITE, key -> LongNames.bytes(key.group())),
                 1,
-                (keys, next) -> {
-                    Map<SyncedOffsets.Key, Long> encoded = new HashMap<>();
-                    keys.forEach(key -> encoded.put(key, values.get(key).encode()));
-                    mirror.onLoop(mirror.synced().put(mirror.name(), encoded), stored -> next.run(), failure -> {
-                        failed.accept(failure);
-                        next.run();
-                    });
-                },
+                (keys, next) -> mirror.onLoop(call.apply(keys), written -> next.run(), failure -> {
+                    failed.accept(failure);
+                    next.run();
+                }),
                 done);
     }
 

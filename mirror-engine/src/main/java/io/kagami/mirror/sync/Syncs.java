@@ -19,9 +19,11 @@ import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
@@ -66,6 +68,10 @@ public final class Syncs {
     }
 
     private void groupRound(SyncTimer.Done done) {
+        Set<String> topics = new HashSet<>(mirror.topicNames());
+        groupSync.retain(topics);
+        comparison.retain(topics);
+        clamp.retain(topics);
         groupSync.round(drainsWaiting > 0, outcome -> compareGroups(() -> done.with(outcome)));
     }
 
@@ -229,6 +235,7 @@ public final class Syncs {
         add(findings, Severity.ERROR, "GROUP_OFFSETS", comparison.differences(topics, row -> !row.isExpected()));
         add(findings, Severity.WARNING, "GROUP_OFFSETS", comparison.differences(topics, row -> row.isExpected()));
         add(findings, Severity.WARNING, "GROUP_OFFSETS", groupSync.unsynced());
+        add(findings, Severity.ERROR, "GROUP_OFFSETS", groupSync.refused(topics));
         AccessReport access = acls.verify(topics);
         add(findings, Severity.ERROR, "ACLS", access.differences());
         add(findings, Severity.WARNING, "ACLS", access.warnings());
@@ -283,6 +290,7 @@ public final class Syncs {
             // While a topic is mirrored, a clamped offset is ordinary lag.
             differences.addAll(comparison.differences(topics, row -> row.difference() != GroupDifference.CLAMPED));
             differences.addAll(groupSync.unsynced());
+            differences.addAll(groupSync.refused(topics));
         }
         return groups.report(new SyncNotes(groups.last().notes(), differences, moves.warnings()));
     }

@@ -27,7 +27,8 @@ public final class UnsupportedGroups {
     /** Any further groups follow in later rounds. */
     private static final int GROUPS_PER_WRITE = 25;
 
-    private static final long NONE = -1;
+    /** The stored type of a group that no longer has one, until {@link OffsetExpiry} deletes the row. */
+    static final long NONE = -1;
 
     private final MirrorContext mirror;
     private final Map<String, Unsupported> groups = new TreeMap<>();

@@ -176,6 +176,7 @@ public enum StatusCode {
     GROUPS_GONE("groups gone from the source, whose offsets are kept: {groups}"),
     GROUPS_DESTINATION_ONLY("groups with no known offset on the source: {groups}"),
     GROUPS_DENIED("groups not synced because of a missing ACL: {groups}"),
+    GROUPS_REFUSED("the destination had no room for the offsets of some groups, including {groups}"),
     SHARE_GROUPS("share groups are not synced, and cannot run on the destination: {groups}", Remedy.USE_CONSUMER_GROUP),
     STREAMS_GROUPS(
             "these groups use group.protocol=streams, which the destination does not support: {groups}",

@@ -33,6 +33,7 @@ import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
+import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.message.SyncGroupRequestData;
@@ -60,6 +61,8 @@ public final class GroupShard implements Shard<Outcome> {
     /** The {@link Footprint} of all groups. */
     private long groupBytes;
 
+    private long offsetBytes;
+
     /** @param image the topics as they are now; {@link #onImage} tells of changes */
     public GroupShard(GroupLimits limits, ConsumerLimits consumerLimits, ClusterImage image, Allowance allowance) {
         this.rebalance = new Rebalance(limits, deadlines, admissions);
@@ -74,6 +77,18 @@ public final class GroupShard implements Shard<Outcome> {
     @Override
     public long bytes() {
         return groupBytes + open.bytes();
+    }
+
+    @Override
+    public long offsetBytes() {
+        return offsetBytes;
+    }
+
+    private long offsetBytesOf(String groupId) {
+        ClassicGroup group = groups.get(groupId);
+        return group == null || group.offsets().isEmpty()
+                ? 0
+                : Footprint.group(groupId) + group.offsets().bytes();
     }
 
     private long bytesOf(String groupId) {
@@ -186,12 +201,14 @@ public final class GroupShard implements Shard<Outcome> {
             return;
         }
         long before = bytesOf(record.groupId());
+        offsetBytes -= offsetBytesOf(record.groupId());
         if (record instanceof ConsumerGroupRecord modern) {
             replay(modern);
         } else {
             replay((Metadata) record);
         }
         groupBytes += bytesOf(record.groupId()) - before;
+        offsetBytes += offsetBytesOf(record.groupId());
     }
 
     private void replay(ConsumerGroupRecord record) {
@@ -206,7 +223,9 @@ public final class GroupShard implements Shard<Outcome> {
         ClassicGroup group = record.value() == null ? groups.get(record.groupId()) : kept(record.groupId());
         if (group != null) {
             long before = group.offsets().bytes();
+            offsetBytes -= offsetBytesOf(record.groupId());
             group.offsets().put(record.topic(), record.partition(), record.value());
+            offsetBytes += offsetBytesOf(record.groupId());
             groupBytes += group.offsets().bytes() - before;
         }
     }
@@ -436,6 +455,14 @@ public final class GroupShard implements Shard<Outcome> {
     /** Drops the offsets of one group that have outlived offsets.retention.minutes, except those whose retention starts later. */
     public Outcome onExpiry(String groupId, OffsetRetention retention, long nowMs) {
         return offsets.expire(groupId, retention, nowMs);
+    }
+
+    /** As {@link #onExpiry}, with an empty {@link OffsetDeleteResponseData} as the reply. */
+    public Outcome onMirrorExpiry(long token, String groupId, OffsetRetention retention, long nowMs) {
+        return onExpiry(groupId, retention, nowMs)
+                .and(new Outcome.Builder(groupId, nowMs)
+                        .reply(token, new OffsetDeleteResponseData())
+                        .build());
     }
 
     public Collection<String> groupIds() {

@@ -69,14 +69,15 @@ final class OffsetRules {
         if (error == Errors.NONE && group != null && group.member(request.memberId()) != null) {
             rebalance.heard(group, group.member(request.memberId()), nowMs);
         }
-        return store(token, request, error, producer, out);
+        return store(token, request, error, producer, false, out);
     }
 
-    /** A mirror is no member, and its commit is not fenced by the group's generation. */
+    /** A mirror is no member, and its commit is not fenced by the group's generation. A lack of room is POLICY_VIOLATION, so that it is not retried. */
     Outcome sync(long token, OffsetCommitRequestData request, long nowMs) {
-        boolean fits = groups.containsKey(request.groupId()) || groups.size() < limits.groupsMax();
-        Errors error = fits ? Errors.NONE : Errors.COORDINATOR_NOT_AVAILABLE;
-        return store(token, request, error, null, new Outcome.Builder(request.groupId(), nowMs));
+        boolean fits =
+                groups.containsKey(request.groupId()) || groups.size() < Allowance.syncedShare(limits.groupsMax());
+        Errors error = fits ? Errors.NONE : Errors.POLICY_VIOLATION;
+        return store(token, request, error, null, true, new Outcome.Builder(request.groupId(), nowMs));
     }
 
     /** Members whose subscriptions are not known count as subscribing to every topic. */
@@ -106,7 +107,12 @@ final class OffsetRules {
     }
 
     private Outcome store(
-            long token, OffsetCommitRequestData request, Errors error, Outcome.Producer producer, Outcome.Builder out) {
+            long token,
+            OffsetCommitRequestData request,
+            Errors error,
+            Outcome.Producer producer,
+            boolean synced,
+            Outcome.Builder out) {
         OffsetCommitResponseData reply = new OffsetCommitResponseData();
         Errors refusal = error == Errors.NONE && !RecordSizes.fitsInOneBatch(request)
                 ? Errors.INVALID_COMMIT_OFFSET_SIZE
@@ -128,12 +134,17 @@ final class OffsetRules {
                     long growth = producer == null
                             ? topicBytes + Footprint.offset(record.value()) - Footprint.offset(before)
                             : open.growth(producer.id(), record);
-                    if (allowance.admits(groupBytes + growth, before != null)) {
+                    long bytes = groupBytes + growth;
+                    // A transaction that replaces an offset needs its room only until it ends.
+                    boolean lasting = bytes > 0 && Footprint.offset(record.value()) > Footprint.offset(before);
+                    if (lasting
+                            ? allowance.grantsOffset(bytes, before != null, synced)
+                            : allowance.admits(bytes, before != null)) {
                         out.append(record);
                         groupBytes = 0;
                         topicBytes = 0;
                     } else {
-                        own = Errors.COORDINATOR_NOT_AVAILABLE;
+                        own = synced ? Errors.POLICY_VIOLATION : Errors.COORDINATOR_NOT_AVAILABLE;
                     }
                 }
                 answered.partitions()

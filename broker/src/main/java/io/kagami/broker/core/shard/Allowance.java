@@ -11,6 +11,20 @@ public interface Allowance {
      */
     boolean grants(long bytes, boolean existing);
 
+    /**
+     * As {@link #grants}, for a committed offset. Offsets cannot take the room that is guaranteed to other state.
+     *
+     * @param synced whether a mirror commits it, so that a new one must fit into the {@link #syncedShare} of the limit
+     */
+    default boolean grantsOffset(long bytes, boolean existing, boolean synced) {
+        return grants(bytes, existing);
+    }
+
+    /** The part of a limit that mirrors may fill. The rest is guaranteed to the members and transactional IDs that arrive after a failover. */
+    static long syncedShare(long limit) {
+        return limit - limit / 4;
+    }
+
     /** As {@link #grants}, and true for a change that adds nothing. */
     default boolean admits(long bytes, boolean existing) {
         return bytes <= 0 || grants(bytes, existing);

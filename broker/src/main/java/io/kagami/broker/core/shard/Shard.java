@@ -13,6 +13,11 @@ public interface Shard<O extends ShardOutcome> {
     /** The estimated heap that the state takes. It is a running sum. */
     long bytes();
 
+    /** The part of {@link #bytes} that committed offsets take, with the entries of their groups. */
+    default long offsetBytes() {
+        return 0;
+    }
+
     /** The log is read. */
     void onLoaded(long nowMs);
 

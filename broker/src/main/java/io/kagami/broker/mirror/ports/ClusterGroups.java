@@ -47,6 +47,9 @@ public final class ClusterGroups implements LocalGroups {
 
         CompletionStage<Set<At>> delete(int shard, String group, Map<At, Change> changes);
 
+        /** Requires format 8. */
+        CompletionStage<Void> expire(int shard, String group, Map<At, Change> changes);
+
         CompletionStage<Void> flush(int shard);
 
         /** Omits the shards that cannot be read. */
@@ -171,6 +174,18 @@ public final class ClusterGroups implements LocalGroups {
     }
 
     @Override
+    public CompletionStage<Void> expire(String group, Map<At, Change> changes) {
+        return cluster.image().brokers().hasFormat8()
+                ? onShardOf(group, (calls, shard) -> calls.expire(shard, group, changes))
+                : CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public Retention retention() {
+        return local.retention();
+    }
+
+    @Override
     public CompletionStage<Void> flush() {
         return Tasks.all(IntStream.range(0, shards())
                         .mapToObj(shard -> router.call(shard, calls -> calls.flush(shard)))
@@ -253,6 +268,11 @@ public final class ClusterGroups implements LocalGroups {
         @Override
         public CompletionStage<Set<At>> delete(int shard, String group, Map<At, Change> changes) {
             return local.delete(shard, group, changes, this::isCurrent);
+        }
+
+        @Override
+        public CompletionStage<Void> expire(int shard, String group, Map<At, Change> changes) {
+            return local.expire(shard, group, changes, this::isCurrent);
         }
 
         @Override

@@ -85,4 +85,7 @@ public interface StateCalls {
     CompletionStage<Map<String, Map<StoreKey.OfSynced, Long>>> readOffsetsByGroup(int shard, String mirror);
 
     CompletionStage<Void> putOffsets(int shard, int coordinator, String mirror, Map<StoreKey.OfSynced, Long> offsets);
+
+    /** Requires format 8. */
+    CompletionStage<Void> removeOffsets(int shard, int coordinator, String mirror, List<StoreKey.OfSynced> keys);
 }

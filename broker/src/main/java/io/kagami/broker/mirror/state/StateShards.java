@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -297,13 +298,24 @@ final class StateShards implements StateCalls, AutoCloseable {
     @Override
     public CompletionStage<Void> putOffsets(
             int shard, int coordinator, String mirror, Map<StoreKey.OfSynced, Long> offsets) {
+        return asCoordinator(shard, coordinator, mirror, batch -> offsets.forEach(batch::put));
+    }
+
+    @Override
+    public CompletionStage<Void> removeOffsets(
+            int shard, int coordinator, String mirror, List<StoreKey.OfSynced> keys) {
+        return asCoordinator(shard, coordinator, mirror, batch -> keys.forEach(batch::forget));
+    }
+
+    private CompletionStage<Void> asCoordinator(
+            int shard, int coordinator, String mirror, Consumer<StateTable.Batch> change) {
         return shards.get(shard).submit(writes -> {
             if (leadership.coordinator(mirror) != coordinator) {
                 throw new Refused(
                         Errors.FENCED_LEADER_EPOCH.code(),
                         "node " + coordinator + " is no longer the mirror's coordinator");
             }
-            offsets.forEach(writes.batch()::put);
+            change.accept(writes.batch());
             return null;
         });
     }

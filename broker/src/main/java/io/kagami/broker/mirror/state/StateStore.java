@@ -3,6 +3,7 @@ package io.kagami.broker.mirror.state;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.coordinator.CurrentImage;
+import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.PartitionId;
@@ -45,6 +46,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -382,7 +384,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                 if (key.group() == null) {
                     writes.add(write(key.topicId(), key.partition(), Change.of(new Completeness(stored, value)))
                             .toCompletableFuture());
-                } else if (!key.isGroupType() || cluster.image().brokers().storesStatusCodes()) {
+                } else if (allNodesKnow(key)) {
                     byShard.computeIfAbsent(stored.shard(topic.partitions()), number -> new HashMap<>())
                             .put(stored, value);
                 }
@@ -395,9 +397,30 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         });
     }
 
+    private boolean allNodesKnow(Key key) {
+        Brokers brokers = cluster.image().brokers();
+        return key.isOffset() || (key.isGroupType() ? brokers.storesStatusCodes() : brokers.hasFormat8());
+    }
+
+    @Override
+    public CompletionStage<Void> remove(String mirror, List<Key> keys) {
+        if (!cluster.image().brokers().hasFormat8()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Map<StoreKey.OfSynced, Long> copy = offsets.getOrDefault(mirror, new ConcurrentHashMap<>());
+        List<CompletableFuture<?>> writes = new ArrayList<>();
+        keys.stream()
+                .flatMap(key -> storeKey(mirror, key).stream())
+                .collect(Collectors.groupingBy(stored -> stored.shard(topic.partitions())))
+                .forEach((number, some) -> writes.add(
+                        router.call(number, shard -> shard.removeOffsets(number, cluster.nodeId(), mirror, some))
+                                .thenRun(() -> some.forEach(copy::remove))));
+        return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new));
+    }
+
     /**
      * See {@link OffsetRetention}. In a cluster, the group's coordinator does not know which groups are synced, so it keeps the offsets of all of
-     * them while the partition is mirrored.
+     * them while the partition is mirrored, until the mirror's coordinator asks it to expire them.
      */
     public long retentionStartMs(String group, String topicName, int partition) {
         TopicImage image = cluster.image().topics().get(topicName);

@@ -103,14 +103,14 @@ class FootprintTest {
         assertThat(List.of(commit("new", 0, 0), commit("g", 2, 0), commit("g", 0, 4000)))
                 .allSatisfy(request -> {
                     assertThat(driver.askCommit(request, 9)).isEqualTo(NO_ROOM);
-                    assertThat(sync(request)).containsExactly(NO_ROOM);
+                    assertThat(sync(request)).containsExactly(Errors.POLICY_VIOLATION);
                     assertThat(inTransaction(1, request)).containsExactly(NO_ROOM);
                 });
         assertThat(driver.log).hasSize(records);
 
         OffsetCommitRequestData both = commit("g", 0, 20);
         both.topics().get(0).partitions().add(new OffsetCommitRequestPartition().setPartitionIndex(2));
-        assertThat(sync(both)).containsExactly(Errors.NONE, NO_ROOM);
+        assertThat(sync(both)).containsExactly(Errors.NONE, Errors.POLICY_VIOLATION);
         long before = driver.shard.bytes();
         driver.endTransaction(1, true);
         assertThat(driver.shard.bytes()).isLessThan(before);

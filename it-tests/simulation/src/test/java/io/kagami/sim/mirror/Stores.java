@@ -51,6 +51,7 @@ public final class Stores {
         final Map<String, LedgerEntry> entries = new LinkedHashMap<>();
         final Map<At, Map<String, GroupRecord.Commit>> offsets = new LinkedHashMap<>();
         final Set<List<?>> receipts = new HashSet<>();
+        final Set<StoreKey.OfSynced> groupRows = new HashSet<>();
         ReplicaLog log;
         int truncations;
         long next;
@@ -111,6 +112,13 @@ public final class Stores {
                 .anyMatch(shard -> shard.receipts.contains(List.of(topic.id(), topic.desiredIndex())));
     }
 
+    /** What the mirrors have stored about groups. */
+    public List<StoreKey.OfSynced> groupRows() {
+        return shards.values().stream()
+                .flatMap(shard -> shard.groupRows.stream())
+                .toList();
+    }
+
     /** By group. */
     public Map<String, GroupRecord.Commit> offsets(String topic, int partition) {
         Map<String, GroupRecord.Commit> all = new TreeMap<>();
@@ -150,6 +158,9 @@ public final class Stores {
         if (!row.hasValue()) {
             shard.states.remove(key);
             shard.positions.remove(key);
+            shard.groupRows.remove(key);
+        } else if (key instanceof StoreKey.OfSynced synced && synced.group() != null) {
+            shard.groupRows.add(synced);
         } else if (key instanceof StoreKey.OfPosition) {
             LastPosition after = StoreRecords.position(Utils.toArray(row.value()));
             LastPosition before = shard.positions.put(key, after);

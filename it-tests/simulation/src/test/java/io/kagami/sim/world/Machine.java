@@ -34,6 +34,7 @@ public final class Machine {
     private int changesUntilCrash;
     private Runnable crash;
     private int powerLosses;
+    private long diskCalls;
 
     Machine(Scheduler scheduler, Network network, String name, InetAddress address, List<String> mountPoints) {
         this.scheduler = scheduler;
@@ -83,6 +84,11 @@ public final class Machine {
         drives().forEach(drive -> drive.volume().losePower(random));
     }
 
+    /** Of all its processes so far. */
+    public long diskCalls() {
+        return diskCalls;
+    }
+
     public int powerLosses() {
         return powerLosses;
     }
@@ -127,6 +133,7 @@ public final class Machine {
         if (!caller.alive()) {
             throw new Killed();
         }
+        diskCalls++;
         scheduler.trace().mix(call.name().hashCode());
         for (Drive drive : drives.values()) {
             if (drive.volume() == volume) {

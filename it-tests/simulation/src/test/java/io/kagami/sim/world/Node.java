@@ -98,6 +98,11 @@ public final class Node {
         return BrokerAccess.partitions(broker);
     }
 
+    /** The node must be ready. */
+    public Broker broker() {
+        return broker;
+    }
+
     /** Reads in the node's process, because an age depends on its clock. The node must be ready. */
     public double mirrorGauge(String name, String... tags) {
         return process.call(() -> BrokerAccess.metrics(broker)
