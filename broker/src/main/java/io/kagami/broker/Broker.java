@@ -22,6 +22,7 @@ import io.kagami.broker.api.security.MirrorAudit;
 import io.kagami.broker.api.security.SecurityApis;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.auth.BrokerSecurity;
+import io.kagami.broker.check.NodeCapacity;
 import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.check.NodeFindings;
 import io.kagami.broker.clean.CleanerLoop;
@@ -43,6 +44,7 @@ import io.kagami.broker.disk.DiskLoop;
 import io.kagami.broker.hang.DiskHang;
 import io.kagami.broker.hang.DiskWatchLoop;
 import io.kagami.broker.hang.HungDisks;
+import io.kagami.broker.heap.HeapPlan;
 import io.kagami.broker.metrics.CatchUp;
 import io.kagami.broker.metrics.ClusterHealth;
 import io.kagami.broker.metrics.ClusterMeters;
@@ -74,6 +76,7 @@ import io.kagami.broker.time.Clocks;
 import io.kagami.broker.time.SettledClock;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogDirectory;
+import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.mirror.ConfigAdmission;
@@ -83,6 +86,7 @@ import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
+import io.kagami.protocol.status.StatusCode;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.util.Timer;
@@ -144,6 +148,7 @@ public final class Broker implements AutoCloseable {
     private boolean stoppedCleanly = true;
     private ClusterNetwork network;
     private BrokerSecurity security;
+    private FileDisk fileDisk;
     private PartitionTable partitions;
     private volatile DiskWatchLoop diskWatch;
     private volatile HungDisks hungDisks;
@@ -228,10 +233,12 @@ public final class Broker implements AutoCloseable {
                         clock,
                         failure -> fatal.accept("the metadata log failed", failure),
                         new ControllerLink(config.cluster(), metadataLost, network, id -> clusterId = id, missing::set),
-                        diskWatch.watch()));
+                        diskWatch.watch(),
+                        options.heap().replicasMax()));
         hungDisks = HungDisks.ofCluster(diskWatch, cluster, network.channel());
         network.recoveredAt(cluster.image().incidents().recoveryIndex());
         live.adopt(cluster.image());
+        applyHeapPlan();
         new ClusterMeters(cluster).bindTo(registry);
         Clocks clocks = clocks();
         missing.set("registering with the cluster");
@@ -248,7 +255,7 @@ public final class Broker implements AutoCloseable {
                         config.metadataDir(),
                         live::minFreeBytes,
                         diskWatch::awakeMs));
-        FileDisk fileDisk = FileDisk.limitedTo(server.logFilesMax(), disks::space);
+        fileDisk = FileDisk.limitedTo(server.logFilesMax(), options.heap().segmentsMax(), disks::space);
         server.reserveFiles(fileDisk::reservedFiles);
         LogDirectories logs = begun(
                 "logs",
@@ -286,9 +293,9 @@ public final class Broker implements AutoCloseable {
         begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs()))
                 .start(() -> diskWatch.watch().task(config.metadataDir(), () -> member.checkpoint(partitions)));
         if (cleaning.enabled()) {
-            CleanerLoop cleaner = begun(
-                    "cleaner", cleaner(BrokerOptions.cleanerSettings(live.now().cleaning()), clocks.settled()));
-            live.follow(now -> cleaner.change(BrokerOptions.cleanerSettings(now.cleaning())));
+            CleanerLoop cleaner =
+                    begun("cleaner", cleaner(options.cleanerSettings(live.now().cleaning()), clocks.settled()));
+            live.follow(now -> cleaner.change(options.cleanerSettings(now.cleaning())));
         }
         missing.set("starting the request handlers");
 
@@ -317,6 +324,18 @@ public final class Broker implements AutoCloseable {
         LOG.info("ready: {}", describe());
     }
 
+    private void applyHeapPlan() {
+        HeapPlan heap = options.heap();
+        LOG.info("heap plan for {}", heap);
+        if (heap.isOvercommitted()) {
+            LOG.warn(StatusCode.HEAP_OVERCOMMITTED
+                    .of(heap.committedBytes(), heap.heapBytes())
+                    .text());
+        }
+        ProducerMemory.PROCESS.limitTo(
+                heap.bytes(HeapPlan.Part.PRODUCERS), heap.bytes(HeapPlan.Part.PRODUCER_SNAPSHOTS));
+    }
+
     /** A start that failed has closed its logs cleanly too, but may hide a crash that the cluster does not know of. */
     private void markCleanShutdown() throws IOException {
         if (served && stoppedCleanly) {
@@ -337,7 +356,7 @@ public final class Broker implements AutoCloseable {
     private CleanerLoop cleaner(CleanerLoop.Settings settings, InstantSource settled) {
         return new CleanerLoop(
                 () -> List.copyOf(partitions.cleanables()),
-                new RecordRewriter(BrokerOptions.inflatedBytesMax()),
+                new RecordRewriter(options.heap().inflatedBytesMax()),
                 settings,
                 new CleanerMeters(registry),
                 settled);
@@ -437,12 +456,13 @@ public final class Broker implements AutoCloseable {
             LogDirectories logs, MoveLoops moves, Clocks clocks, QuorumHandler quorum) {
         Timer timer = Platform.current().newWheelTimer("fetch-timer", TIMER_TICK_MS);
         begun("timer", timer::stop);
-        int inflatedBytesMax = BrokerOptions.inflatedBytesMax();
+        int inflatedBytesMax = options.heap().inflatedBytesMax();
         FetchHandler fetch = new FetchHandler(
                 partitions,
                 timer,
                 config.fetchBytesMax(),
                 config.fetchSessions(),
+                options.heap().bytes(HeapPlan.Part.FETCH_SESSIONS),
                 listener -> new FetchHandler.Here(
                         config.nodeId(),
                         bound.advertised(listener).host(),
@@ -506,6 +526,10 @@ public final class Broker implements AutoCloseable {
                         inflatedBytesMax,
                         clock)));
         exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
+        NodeCapacity capacity =
+                new NodeCapacity(cluster, options::heap, fileDisk::segments, server, groups::shardSizes);
+        findings.add(capacity::findings);
+        exposition.addCapacity(config.nodeId(), capacity);
         exposition.addCertificates(security::certificateExpiry, cluster, credentials);
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
@@ -515,7 +539,10 @@ public final class Broker implements AutoCloseable {
                 HungDiskHandler.around(
                         config.nodeId(), id -> cluster.applied().brokers().isActive(id), hungDisks),
                 config.cluster().interBrokerListener(),
-                mirrors.handlers(admission, options.lazyTopics(), new NodeCheck(cluster, mirrors.calls(), findings)));
+                mirrors.handlers(
+                        admission,
+                        options.lazyTopics(),
+                        new NodeCheck(cluster, mirrors.calls(), findings, capacity::coordinators)));
         families.add(commands.handlers());
         families.add(MetadataApis.handlers(
                 cluster,

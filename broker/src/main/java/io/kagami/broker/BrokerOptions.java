@@ -12,6 +12,7 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.txn.TxnLimits;
+import io.kagami.broker.heap.HeapPlan;
 import io.kagami.broker.mirror.BrokerMirrors;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.log.LogName;
@@ -33,28 +34,40 @@ import org.slf4j.LoggerFactory;
 /** Translates the broker's configuration into the options of its parts. Dynamic settings are read at each call. */
 final class BrokerOptions {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerOptions.class);
-    private static final int INFLATED_MIN = 16 << 20;
-    private static final int INFLATED_MAX = 128 << 20;
 
     private final BrokerConfig config;
     private final DynamicBrokerConfig live;
     private final BoundAddresses addresses;
+    private final HeapPlan heapAtStart;
 
     BrokerOptions(BrokerConfig config, DynamicBrokerConfig live, BoundAddresses addresses) {
         this.config = config;
         this.live = live;
         this.addresses = addresses;
+        this.heapAtStart = HeapPlan.ofThisProcess(config.groups().stateBytesMax(), cleanerBytes(config.cleaning()));
     }
 
-    static CleanerLoop.Settings cleanerSettings(BrokerConfig.Cleaning wanted) {
-        Compactor.Limits limits = new Compactor.Limits(
-                wanted.mapBytes(), wanted.mapLoadFactor(), wanted.bufferBytes(), inflatedBytesMax());
+    HeapPlan heap() {
+        return heap(live.now().cleaning());
+    }
+
+    private HeapPlan heap(BrokerConfig.Cleaning cleaning) {
+        long bytes = cleanerBytes(cleaning);
+        return bytes == HeapPlan.AUTOMATIC ? heapAtStart : heapAtStart.withCleanerBytes(bytes);
+    }
+
+    private long cleanerBytes(BrokerConfig.Cleaning cleaning) {
+        return live.isSet("log.cleaner.dedupe.buffer.size")
+                ? cleaning.mapBytes() * cleaning.threads()
+                : HeapPlan.AUTOMATIC;
+    }
+
+    CleanerLoop.Settings cleanerSettings(BrokerConfig.Cleaning wanted) {
+        HeapPlan heap = heap(wanted);
+        long mapBytes = heap.bytes(HeapPlan.Part.CLEANER) / wanted.threads();
+        Compactor.Limits limits =
+                new Compactor.Limits(mapBytes, wanted.mapLoadFactor(), wanted.bufferBytes(), heap.inflatedBytesMax());
         return new CleanerLoop.Settings(wanted.threads(), wanted.bytesPerSecond(), wanted.backoffMs(), limits);
-    }
-
-    static int inflatedBytesMax() {
-        return (int) Math.max(
-                INFLATED_MIN, Math.min(INFLATED_MAX, Runtime.getRuntime().maxMemory() / 8));
     }
 
     List<LazyTopic> lazyTopics() {
@@ -117,7 +130,7 @@ final class BrokerOptions {
                 () -> live.now().groups().consumers(),
                 topic,
                 wanted.offsetsRetentionEveryMs(),
-                wanted.stateBytesMax(),
+                heapAtStart.coordinatorLimitBytes(),
                 addresses::advertised);
     }
 

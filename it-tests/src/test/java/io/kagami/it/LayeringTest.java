@@ -381,6 +381,19 @@ class LayeringTest {
                 .check(MAIN);
     }
 
+    /** Limits that divide the heap independently do not add up. */
+    @Test
+    void onlyTheHeapPlanReadsTheSizeOfTheHeap() {
+        noClasses()
+                .that()
+                .doNotHaveSimpleName("HeapPlan")
+                .should()
+                .accessTargetWhere(describe("is the size of the heap", access -> access.getTarget()
+                        .getFullName()
+                        .matches(".*\\.(Runtime\\.(max|total)Memory|MemoryUsage\\.getMax)\\(\\)")))
+                .check(MAIN);
+    }
+
     @Test
     void aLoopOwnsAThread() {
         classes()

@@ -20,25 +20,40 @@ public final class ProducerMemory {
     /** An entry with five batches, and its part of the map. */
     private static final int ENTRY_BYTES = 400;
 
-    private static final int HEAP_DIVISOR = 8;
+    /** For a process that does not call {@link #limitTo}. */
+    private static final long TABLE_BYTES_DEFAULT = 128 << 20;
+
+    private static final long SNAPSHOT_BYTES_DEFAULT = 32 << 20;
     /** A count leaves this fraction of the limit free, so that counts are rare. */
     private static final int ROOM_DIVISOR = 10;
 
     /** All logs of a process share its heap. */
-    public static final ProducerMemory PROCESS =
-            new ProducerMemory(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR / ENTRY_BYTES);
+    public static final ProducerMemory PROCESS = new ProducerMemory(TABLE_BYTES_DEFAULT / ENTRY_BYTES);
 
-    private final long limit;
     private final AtomicLong room;
     /** Weak, because a log that fails to load does not discard its tables. */
     private final Set<Account> accounts = Collections.newSetFromMap(new WeakHashMap<>());
 
+    private volatile long limit;
+    private volatile long snapshotBytesMax = SNAPSHOT_BYTES_DEFAULT;
     private long evictions;
     private long evictionsLogged;
 
     ProducerMemory(long limit) {
         this.limit = limit;
         this.room = new AtomicLong(limit);
+    }
+
+    /** Sets the heap for the producer tables, and for the snapshots that wait for a flush. Call it before logs are opened. */
+    public synchronized void limitTo(long tableBytes, long snapshotBytes) {
+        long entries = tableBytes / ENTRY_BYTES;
+        room.addAndGet(entries - limit);
+        limit = entries;
+        snapshotBytesMax = snapshotBytes;
+    }
+
+    long snapshotBytesMax() {
+        return snapshotBytesMax;
     }
 
     public long limit() {

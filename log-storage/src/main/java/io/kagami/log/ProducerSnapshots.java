@@ -32,9 +32,7 @@ final class ProducerSnapshots {
 
     private static final int TAKEN_MIN = 8;
 
-    /** Bytes that may wait in all logs together, which share the heap of the process. */
-    private static final long PROCESS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 32;
-
+    /** Bytes that wait in all logs together, which share the heap of the process. */
     private static final AtomicLong PROCESS_BYTES = new AtomicLong();
 
     private final Disk disk;
@@ -89,7 +87,7 @@ final class ProducerSnapshots {
             count(bytes.remaining() - (earlier == null ? 0 : earlier.remaining()));
             full = takenBytes > TAKEN_BYTES_MAX && taken.size() > TAKEN_MIN;
         }
-        if (full || PROCESS_BYTES.get() > PROCESS_BYTES_MAX) {
+        if (full || PROCESS_BYTES.get() > ProducerMemory.PROCESS.snapshotBytesMax()) {
             write();
         }
     }

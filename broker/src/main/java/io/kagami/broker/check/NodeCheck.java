@@ -17,9 +17,11 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 
 /** Collects the findings of all active brokers for a check, and serves those of this one. Thread-safe; nothing blocks. */
 public final class NodeCheck {
@@ -35,10 +37,12 @@ public final class NodeCheck {
 
     private record Category(Severity severity, String kind) {}
 
-    public NodeCheck(Cluster cluster, NodeCalls calls, NodeFindings findings) {
+    public NodeCheck(Cluster cluster, NodeCalls calls, NodeFindings findings, Supplier<CoordinatorLoad> coordinators) {
         this.cluster = cluster;
         this.calls = calls;
-        calls.serve(NodeReports.class, key -> () -> CompletableFuture.completedFuture(new Report(findings.all())));
+        calls.serve(
+                NodeReports.class,
+                key -> () -> CompletableFuture.completedFuture(new Report(findings.all(), coordinators.get())));
     }
 
     /** Never fails: a broker that does not report yields a warning. */
@@ -68,14 +72,23 @@ public final class NodeCheck {
     /** Also for a node of an earlier release, which refuses the call. */
     static Report unchecked(Throwable failure) {
         Notice notice = StatusCode.NODE_UNCHECKED.of(Texts.reason(Causes.of(failure)));
-        return new Report(List.of(NodeFinding.ofNode(Severity.WARNING, "NODE", notice)));
+        return new Report(List.of(NodeFinding.ofNode(Severity.WARNING, "NODE", notice)), null);
     }
 
     static List<MirrorFinding> merge(List<Response> responses, Predicate<String> relevantTopic) {
         Map<Category, Integer> counts = new LinkedHashMap<>();
         List<MirrorFinding> merged = new ArrayList<>();
+        Map<Integer, CoordinatorLoad> loads = new TreeMap<>();
+        responses.stream()
+                .filter(response -> response.report().coordinators() != null)
+                .forEach(
+                        response -> loads.put(response.node(), response.report().coordinators()));
         for (Response response : responses) {
-            for (NodeFinding found : response.report().findings()) {
+            List<NodeFinding> ofNode = new ArrayList<>(response.report().findings());
+            if (loads.containsKey(response.node())) {
+                loads.get(response.node()).finding(response.node(), loads).ifPresent(ofNode::add);
+            }
+            for (NodeFinding found : ofNode) {
                 if ((found.topic() == null || relevantTopic.test(found.topic()))
                         && counts.merge(new Category(found.severity(), found.kind()), 1, Integer::sum) <= LISTED_MAX) {
                     merged.add(located(response.node(), found));

@@ -5,7 +5,8 @@ import java.util.concurrent.CompletionStage;
 
 /** The call by which a check asks a broker about itself. */
 public interface NodeReports {
-    record Report(List<NodeFinding> findings) {}
+    /** @param coordinators null if unknown */
+    record Report(List<NodeFinding> findings, CoordinatorLoad coordinators) {}
 
     CompletionStage<Report> report();
 }

@@ -20,6 +20,9 @@ public interface Cluster extends AutoCloseable {
 
     int nodeId();
 
+    /** The most replicas that this node takes. */
+    int replicasMax();
+
     /**
      * As {@link #listen}, but called first: {@link #image} shows a change only when this has returned. So nobody is told of a topic
      * that has no logs yet.

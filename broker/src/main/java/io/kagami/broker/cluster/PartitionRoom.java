@@ -3,6 +3,7 @@ package io.kagami.broker.cluster;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.heap.HeapPlan;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,19 +14,18 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Refuses replicas that would exhaust a broker's heap, after which it would not start again. Thread-safe. */
 public final class PartitionRoom {
-    /** An idle mirror replica needs about half of this. The rest is for groups, producers and requests. */
-    private static final long HEAP_BYTES_PER_REPLICA = 16 << 10;
-
-    /** The most replicas that this process takes. */
-    public static final int REPLICAS_MAX =
-            (int) Math.min(Integer.MAX_VALUE, Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_REPLICA);
-
     private final int nodeId;
+    private final int replicasMax;
     /** The replicas of this node's open proposals, by broker. Until their outcomes arrive, some may also be in the image. */
     private final Map<Integer, Long> proposed = new HashMap<>();
 
-    PartitionRoom(int nodeId) {
+    PartitionRoom(int nodeId, int replicasMax) {
         this.nodeId = nodeId;
+        this.replicasMax = replicasMax;
+    }
+
+    int replicasMax() {
+        return replicasMax;
     }
 
     /** How many replicas of the new partitions this broker gets; an even share if the cluster chooses. */
@@ -41,8 +41,8 @@ public final class PartitionRoom {
     }
 
     /** Why a client's request may not add so many replicas to this broker, all its topics together; empty when it may. */
-    public static Optional<Refusal> forClient(ClusterImage image, int nodeId, long added) {
-        return refusal(image, nodeId, added, REPLICAS_MAX);
+    public static Optional<Refusal> forClient(ClusterImage image, int nodeId, long added, int replicasMax) {
+        return refusal(image, nodeId, added, replicasMax);
     }
 
     /** Counts the replicas by broker. Partitions without an assignment belong to this node. */
@@ -63,7 +63,7 @@ public final class PartitionRoom {
             int broker = each.getKey();
             long added = each.getValue() + proposed.getOrDefault(broker, 0L);
             Optional<Refusal> refusal =
-                    refusal(image, broker, added, broker == nodeId ? REPLICAS_MAX : Integer.MAX_VALUE);
+                    refusal(image, broker, added, broker == nodeId ? replicasMax : Integer.MAX_VALUE);
             if (refusal.isPresent()) {
                 return refusal;
             }
@@ -88,7 +88,7 @@ public final class PartitionRoom {
         if (added <= 0 || hosted + added <= limit) {
             return Optional.empty();
         }
-        long neededMiB = (((hosted + added) * HEAP_BYTES_PER_REPLICA) >> 20) + 1;
+        long neededMiB = (((hosted + added) * HeapPlan.HEAP_BYTES_PER_REPLICA) >> 20) + 1;
         return Optional.of(Refusal.of(
                 Errors.POLICY_VIOLATION,
                 "Broker " + broker + " has heap for " + limit + " replicas and hosts " + hosted + ", so it cannot take "

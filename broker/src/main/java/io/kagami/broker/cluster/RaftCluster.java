@@ -14,6 +14,7 @@ import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.Uuids;
+import io.kagami.broker.heap.HeapPlan;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.platform.Platform;
@@ -69,11 +70,12 @@ public final class RaftCluster implements Cluster {
     /** Completes with null when the start is over, or with the rollback or the recovery that has ended it. */
     private final CompletableFuture<StoreFault> startOutcome = new CompletableFuture<>();
 
-    private RaftCluster(int nodeId, Uuid directoryId, QuorumLink link, long session, Consumer<Throwable> fatal) {
+    private RaftCluster(
+            int nodeId, Uuid directoryId, QuorumLink link, long session, Consumer<Throwable> fatal, int replicasMax) {
         this.nodeId = nodeId;
         this.directoryId = directoryId;
         this.link = link;
-        this.room = new PartitionRoom(nodeId);
+        this.room = new PartitionRoom(nodeId, replicasMax);
         this.fatal = fatal;
         this.proposals = new Proposals(session);
         this.loop = new MetadataLoop(this::fail);
@@ -108,7 +110,14 @@ public final class RaftCluster implements Cluster {
             Consumer<Throwable> fatal,
             QuorumLink link) {
         return start(
-                directory, nodeId, clusterIdOrNull, clock, fatal, link, new DiskWatch(List.of(), Platform::nanoTime));
+                directory,
+                nodeId,
+                clusterIdOrNull,
+                clock,
+                fatal,
+                link,
+                new DiskWatch(List.of(), Platform::nanoTime),
+                HeapPlan.ofThisProcess(HeapPlan.AUTOMATIC, HeapPlan.AUTOMATIC).replicasMax());
     }
 
     /** As above. The watch sees each access to the metadata log. */
@@ -119,13 +128,14 @@ public final class RaftCluster implements Cluster {
             InstantSource clock,
             Consumer<Throwable> fatal,
             QuorumLink link,
-            DiskWatch watch) {
+            DiskWatch watch,
+            int replicasMax) {
         if (clusterIdOrNull != null && !CLUSTER_ID.matcher(clusterIdOrNull).matches()) {
             throw new StoreFault("Invalid cluster.id '" + clusterIdOrNull + "': it must match " + CLUSTER_ID + ".");
         }
         for (int attempt = 1; ; attempt++) {
             try {
-                return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch);
+                return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch, replicasMax);
             } catch (RolledBack | Superseded e) {
                 // After a rollback, the store already holds a new identity, which has nothing to forget.
                 if (attempt == START_ATTEMPTS_MAX) {
@@ -158,7 +168,8 @@ public final class RaftCluster implements Cluster {
             InstantSource clock,
             Consumer<Throwable> fatal,
             QuorumLink link,
-            DiskWatch watch) {
+            DiskWatch watch,
+            int replicasMax) {
         FileRaftStore store = FileRaftStore.open(directory);
         Identity identity;
         try {
@@ -172,7 +183,8 @@ public final class RaftCluster implements Cluster {
                 identity.directoryId(),
                 link,
                 clock.millis() << 20 ^ Platform.current().randomUuid().getLeastSignificantBits(),
-                fatal);
+                fatal,
+                replicasMax);
         try {
             cluster.join(directory, WatchedStore.of(store, directory, watch), identity, clusterIdOrNull);
             if (!cluster.startOutcome.complete(null)) {
@@ -288,6 +300,11 @@ public final class RaftCluster implements Cluster {
     @Override
     public ClusterImage image() {
         return machine.state();
+    }
+
+    @Override
+    public int replicasMax() {
+        return room.replicasMax();
     }
 
     @Override

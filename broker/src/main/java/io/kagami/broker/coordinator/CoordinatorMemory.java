@@ -1,6 +1,7 @@
 package io.kagami.broker.coordinator;
 
 import io.kagami.broker.core.shard.Allowance;
+import io.kagami.broker.heap.HeapPlan;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
@@ -10,9 +11,6 @@ import org.slf4j.LoggerFactory;
 public final class CoordinatorMemory {
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorMemory.class);
     private static final long WARNING_INTERVAL_MS = 60_000;
-    private static final int HEAP_DIVISOR = 4;
-    /** What exists already may grow by this fraction of the limit above it. */
-    private static final int RESERVE_DIVISOR = 4;
 
     private final long limit;
     private final LongSupplier awakeMs;
@@ -20,9 +18,9 @@ public final class CoordinatorMemory {
     private final AtomicLong usedByOffsets = new AtomicLong();
     private final AtomicLong nextWarningMs = new AtomicLong(Long.MIN_VALUE);
 
-    /** @param limit in bytes, or 0 for a quarter of the maximum heap */
+    /** @param limit in bytes */
     public CoordinatorMemory(long limit, LongSupplier awakeMs) {
-        this.limit = limit > 0 ? limit : Runtime.getRuntime().maxMemory() / HEAP_DIVISOR;
+        this.limit = limit;
         this.awakeMs = awakeMs;
     }
 
@@ -39,7 +37,7 @@ public final class CoordinatorMemory {
     }
 
     private long excessMax(boolean existing) {
-        return existing ? limit / RESERVE_DIVISOR : 0;
+        return existing ? HeapPlan.coordinatorReserveBytes(limit) : 0;
     }
 
     private boolean reserve(long bytes, long excessMax) {

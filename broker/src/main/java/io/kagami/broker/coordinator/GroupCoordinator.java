@@ -9,13 +9,16 @@ import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.ForwardedTopics;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.group.OffsetRetention;
+import io.kagami.broker.core.shard.ShardSize;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.time.Clocks;
 import io.kagami.mirror.ports.LocalGroups.Retention;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
 
 /**
  * The shards of the partitions of {@code __consumer_offsets} that this broker leads, found by group id. Thread-safe, nothing
@@ -157,6 +160,10 @@ public final class GroupCoordinator implements AutoCloseable {
     /** Of partitions of its topic that cannot be read, a sentence each. Any thread. */
     public List<String> troubles() {
         return shards.troubles();
+    }
+
+    public Map<TopicPartition, ShardSize> shardSizes() {
+        return shards.sizes();
     }
 
     @Override

@@ -3,6 +3,7 @@ package io.kagami.broker.coordinator;
 import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
 import io.kagami.broker.core.shard.ShardOutcome;
+import io.kagami.broker.core.shard.ShardSize;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.time.Clocks;
 import io.kagami.log.Appended;
@@ -75,6 +76,8 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** Written on the loop. */
     private volatile Phase phase = Phase.LOADING;
 
+    private volatile ShardSize size = ShardSize.UNKNOWN;
+
     // all below: the partition's loop only
     private final ArrayDeque<Runnable> waiting = new ArrayDeque<>();
     private final Map<Long, CompletableFuture<Object>> asked = new HashMap<>();
@@ -141,6 +144,11 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** Whether this is the shard of that partition's current tenure. Any thread. */
     boolean serves(Partition current) {
         return current == partition && partition.tenure() == tenure && phase != Phase.CLOSED;
+    }
+
+    /** As of the last event. Any thread. */
+    ShardSize size() {
+        return phase == Phase.READY ? size : ShardSize.UNKNOWN;
     }
 
     Partition partition() {
@@ -391,6 +399,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     private void settle() {
         if (phase != Phase.CLOSED && !appending) {
             share.settle(shard.bytes(), shard.offsetBytes());
+            size = shard.footprint();
         }
     }
 

@@ -3,16 +3,19 @@ package io.kagami.broker.coordinator;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.shard.ShardSize;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -97,6 +100,12 @@ final class ShardedTopic<H extends ShardRuntime<?, ?>> {
     /** Those that run. */
     Collection<H> open() {
         return hosts.values();
+    }
+
+    Map<TopicPartition, ShardSize> sizes() {
+        Map<TopicPartition, ShardSize> sizes = new HashMap<>();
+        hosts.forEach((number, host) -> sizes.put(new TopicPartition(name, number), host.size()));
+        return sizes;
     }
 
     /** Of partitions that cannot be read, a sentence each. */

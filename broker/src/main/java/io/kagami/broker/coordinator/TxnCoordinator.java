@@ -1,6 +1,7 @@
 package io.kagami.broker.coordinator;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.shard.ShardSize;
 import io.kagami.broker.core.txn.Txn;
 import io.kagami.broker.core.txn.TxnAnswer;
 import io.kagami.broker.core.txn.TxnLimits;
@@ -9,6 +10,7 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.peer.Peers;
 import io.kagami.broker.time.Clocks;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -137,6 +139,10 @@ public final class TxnCoordinator implements AutoCloseable {
     /** Of partitions of its topic that cannot be read, a sentence each. Any thread. */
     public List<String> troubles() {
         return shards.troubles();
+    }
+
+    public Map<TopicPartition, ShardSize> shardSizes() {
+        return shards.sizes();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.kagami.broker.metrics;
 
 import io.kagami.broker.BrokerConfig;
+import io.kagami.broker.check.NodeCapacity;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.coordinator.GroupCoordinator;
@@ -58,6 +59,11 @@ public final class Scrape implements AutoCloseable {
         if (metrics.perPartition()) {
             collectors.add(local::collect);
         }
+    }
+
+    /** Adds the heap plan and the use of each limit. */
+    public void addCapacity(int nodeId, NodeCapacity capacity) {
+        collectors.add(new CapacityMeters(nodeId, capacity)::collect);
     }
 
     /** Adds the certificates of the listeners and the mirrors. */

@@ -34,6 +34,15 @@ public final class ConnectionLimits {
         limits = wanted;
     }
 
+    /** The open connections that count against {@code max.connections}. */
+    public synchronized int count() {
+        return all;
+    }
+
+    public synchronized int countMax() {
+        return limits.all();
+    }
+
     /** Counts a connection, or says why there may not be another one; only one that was counted may {@link #leave}. */
     synchronized Optional<String> enter(InetAddress from) {
         if (all >= limits.all()) {

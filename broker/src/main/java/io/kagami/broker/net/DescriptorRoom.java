@@ -63,6 +63,15 @@ final class DescriptorRoom {
         return Math.max(FOR_LOGS_MIN, spare);
     }
 
+    /** Any thread. */
+    long used() {
+        return open.getAsLong();
+    }
+
+    long limit() {
+        return most - KEPT;
+    }
+
     /** Why a connection that was just accepted can't stay; empty when it can. */
     Optional<String> refusal() {
         long now = nanoTime.getAsLong();

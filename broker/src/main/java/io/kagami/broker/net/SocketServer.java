@@ -117,6 +117,20 @@ public final class SocketServer implements AutoCloseable {
         return descriptors.logFilesMax();
     }
 
+    public ConnectionLimits limits() {
+        return limits;
+    }
+
+    /** The file descriptors of the process that are open or reserved. */
+    public long descriptors() {
+        return descriptors.used();
+    }
+
+    /** Connections are refused above this number of {@link #descriptors()}. */
+    public long descriptorsMax() {
+        return descriptors.limit();
+    }
+
     /** Keeps this many file descriptors from connections, for segments that are closed now. */
     public void reserveFiles(LongSupplier count) {
         reservedFiles = count;

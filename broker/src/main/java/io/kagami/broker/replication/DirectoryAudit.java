@@ -1,6 +1,5 @@
 package io.kagami.broker.replication;
 
-import io.kagami.broker.cluster.PartitionRoom;
 import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
@@ -38,6 +37,7 @@ final class DirectoryAudit {
 
     private final int self;
     private final long brokerEpoch;
+    private final int replicasMax;
     private final LogDirectory logs;
     private final StampFile file;
     private final Supplier<ClusterImage> images;
@@ -51,12 +51,14 @@ final class DirectoryAudit {
     DirectoryAudit(
             int self,
             long brokerEpoch,
+            int replicasMax,
             LogDirectory logs,
             StampFile file,
             Supplier<ClusterImage> images,
             Consumer<ReplicationChange> commit) {
         this.self = self;
         this.brokerEpoch = brokerEpoch;
+        this.replicasMax = replicasMax;
         this.logs = logs;
         this.file = file;
         this.images = images;
@@ -184,7 +186,7 @@ final class DirectoryAudit {
         });
         unseen.forEach(stamps::putIfAbsent);
         if (!stamps.isEmpty()) {
-            commit.accept(new DirectoriesStamped(self, brokerEpoch, stamps, PartitionRoom.REPLICAS_MAX));
+            commit.accept(new DirectoriesStamped(self, brokerEpoch, stamps, replicasMax));
         }
     }
 

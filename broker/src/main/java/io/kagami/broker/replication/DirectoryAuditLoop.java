@@ -45,7 +45,8 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
             BiConsumer<String, Throwable> fatal) {
         this.cluster = cluster;
         this.fatal = fatal;
-        this.audit = new DirectoryAudit(cluster.nodeId(), brokerEpoch, logs, stamps, cluster::image, this::commit);
+        this.audit = new DirectoryAudit(
+                cluster.nodeId(), brokerEpoch, cluster.replicasMax(), logs, stamps, cluster::image, this::commit);
     }
 
     /**

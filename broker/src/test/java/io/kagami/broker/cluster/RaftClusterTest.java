@@ -113,7 +113,7 @@ class RaftClusterTest {
     void openProposalsCountAgainstTheCapacityOfEveryBroker() {
         TestCluster nodes = TestCluster.of(2).withTopic("t", 1, 1, 2);
         nodes.apply(new ReplicationChange.DirectoriesStamped(2, nodes.epoch(2), Map.of(), 4));
-        PartitionRoom room = new PartitionRoom(1);
+        PartitionRoom room = new PartitionRoom(1, 1_000);
         Map<Integer, Long> demand = room.demand(2, List.of(List.of(1, 2), List.of(2, 1)));
 
         assertThat(room.reserve(nodes::state, demand)).isEmpty();
@@ -121,10 +121,8 @@ class RaftClusterTest {
         assertThat(room.reserve(nodes::state, Map.of(1, 100L))).isEmpty();
         room.release(demand);
         assertThat(room.reserve(nodes::state, Map.of(2, 3L))).isEmpty();
-        assertThat(PartitionRoom.forClient(nodes.state(), 1, PartitionRoom.REPLICAS_MAX - 1L))
-                .isEmpty();
-        assertThat(PartitionRoom.forClient(nodes.state(), 1, PartitionRoom.REPLICAS_MAX))
-                .isPresent();
+        assertThat(PartitionRoom.forClient(nodes.state(), 1, 999, 1_000)).isEmpty();
+        assertThat(PartitionRoom.forClient(nodes.state(), 1, 1_000, 1_000)).isPresent();
     }
 
     /** A request of a client may change so many topics. */

@@ -29,9 +29,7 @@ class CoordinatorMemoryTest {
     }
 
     @Test
-    void theDefaultFollowsTheHeapAndTheLargestLimitDoesNotOverflow() {
-        assertThat(new CoordinatorMemory(0, () -> 0).limit())
-                .isEqualTo(Runtime.getRuntime().maxMemory() / 4);
+    void theLargestLimitDoesNotOverflow() {
         assertThat(new CoordinatorMemory(Long.MAX_VALUE, () -> 0).newShare().admits(1, true))
                 .isTrue();
     }

@@ -8,6 +8,7 @@ import io.kagami.broker.coordinator.TxnTopic;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.core.txn.TxnLimits;
+import io.kagami.broker.heap.HeapPlan;
 import io.kagami.broker.time.Clocks;
 import io.kagami.protocol.platform.Platform;
 import java.time.InstantSource;
@@ -28,7 +29,8 @@ public final class TestNodes {
     public static GroupOptions groups(
             Function<String, HostPort> advertised, GroupLimits limits, int partitions, long stateBytesMax) {
         OffsetsTopic topic = new OffsetsTopic(partitions, OffsetsTopic.DEFAULT_SEGMENT_BYTES, 3);
-        return new GroupOptions(limits, () -> ConsumerLimits.DEFAULT, topic, 600_000, stateBytesMax, advertised);
+        long limit = HeapPlan.ofThisProcess(stateBytesMax, HeapPlan.AUTOMATIC).coordinatorLimitBytes();
+        return new GroupOptions(limits, () -> ConsumerLimits.DEFAULT, topic, 600_000, limit, advertised);
     }
     /** For a process that never stands still, on a machine whose clock is right. */
     public static Clocks clocks(InstantSource wall) {

@@ -61,7 +61,7 @@ class DirectoryAuditTest {
     }
 
     private DirectoryAudit auditOf(LogDirectories logs, Consumer<ReplicationChange> commit) {
-        return new DirectoryAudit(1, cluster.epoch(1), logs, file, cluster::state, commit);
+        return new DirectoryAudit(1, cluster.epoch(1), 1_000, logs, file, cluster::state, commit);
     }
 
     private void start() {

@@ -26,9 +26,6 @@ public final class FileDisk implements Disk {
 
     private static final Path MAPPINGS_MAX = Path.of("/proc/sys/vm/max_map_count");
 
-    /** A closed segment takes about a quarter of this. */
-    private static final int HEAP_BYTES_PER_SEGMENT = 4096;
-
     private final FileBudget budget;
     private final long segmentsMax;
     private final Function<Path, DiskSpace> spaces;
@@ -46,7 +43,7 @@ public final class FileDisk implements Disk {
 
     /** @param spaces by log directory */
     public FileDisk(long openMax, Function<Path, DiskSpace> spaces) {
-        this(openMax, segmentsInHeap(), spaces);
+        this(openMax, Long.MAX_VALUE, spaces);
     }
 
     /** @param segmentsMax see {@link #crowding} */
@@ -61,12 +58,8 @@ public final class FileDisk implements Disk {
     }
 
     /** A disk whose logs take their share of the process's files, but at most {@code logFilesMax}. */
-    public static FileDisk limitedTo(long logFilesMax, Function<Path, DiskSpace> spaces) {
-        return new FileDisk(new FileBudget(filesMax(), logFilesMax), segmentsInHeap(), spaces);
-    }
-
-    private static long segmentsInHeap() {
-        return Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_SEGMENT;
+    public static FileDisk limitedTo(long logFilesMax, long segmentsMax, Function<Path, DiskSpace> spaces) {
+        return new FileDisk(new FileBudget(filesMax(), logFilesMax), segmentsMax, spaces);
     }
 
     @Override
@@ -102,6 +95,11 @@ public final class FileDisk implements Disk {
     @Override
     public FileCache cache(Path directory) {
         return budget.cache(directory);
+    }
+
+    /** The segments of all logs, whether open or not. */
+    public long segments() {
+        return budget.segments.get();
     }
 
     /** How many more descriptors the closed segments can take at any moment. */

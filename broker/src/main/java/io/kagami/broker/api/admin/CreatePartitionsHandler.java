@@ -66,8 +66,8 @@ final class CreatePartitionsHandler {
             body.topics().forEach(topic -> answer.results().add(result(topic.name(), tooMany())));
             return CompletableFuture.completedFuture(answer);
         }
-        Refusal noRoom =
-                PartitionRoom.forClient(image, cluster.nodeId(), addedHere).orElse(null);
+        Refusal noRoom = PartitionRoom.forClient(image, cluster.nodeId(), addedHere, cluster.replicasMax())
+                .orElse(null);
         duplicates.forEach(
                 name -> answer.results().add(result(name, refusal(Errors.INVALID_REQUEST, "Duplicate topic name."))));
         List<CompletableFuture<CreatePartitionsTopicResult>> results = new ArrayList<>();

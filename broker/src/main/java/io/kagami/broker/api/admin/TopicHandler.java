@@ -78,7 +78,7 @@ final class TopicHandler {
                     ? 0
                     : PartitionRoom.share(image, cluster.nodeId(), count, placement(topic));
         }
-        Optional<Refusal> noRoom = PartitionRoom.forClient(image, cluster.nodeId(), added);
+        Optional<Refusal> noRoom = PartitionRoom.forClient(image, cluster.nodeId(), added, cluster.replicasMax());
 
         List<CompletableFuture<CreatableTopicResult>> results = new ArrayList<>();
         for (CreatableTopic topic : body.topics()) {

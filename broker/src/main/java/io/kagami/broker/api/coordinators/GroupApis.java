@@ -13,12 +13,15 @@ import io.kagami.broker.coordinator.CoordinatorMemory;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.group.OffsetRetention;
+import io.kagami.broker.core.shard.ShardSize;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.peer.Peers;
 import io.kagami.broker.time.Clocks;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** The group and the transaction family, wired: who answers which api key. */
@@ -120,6 +123,13 @@ public final class GroupApis implements AutoCloseable {
     public List<String> troubles() {
         return Stream.concat(coordinator.troubles().stream(), transactions.troubles().stream())
                 .toList();
+    }
+
+    /** Of the partitions of both coordinators that this broker leads. Any thread. */
+    public Map<TopicPartition, ShardSize> shardSizes() {
+        Map<TopicPartition, ShardSize> sizes = new HashMap<>(coordinator.shardSizes());
+        sizes.putAll(transactions.shardSizes());
+        return sizes;
     }
 
     /** Before the partitions close. */

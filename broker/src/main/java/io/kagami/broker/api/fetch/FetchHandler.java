@@ -80,6 +80,7 @@ public final class FetchHandler implements Handler {
      * @param timer times out waiting fetches
      * @param bytesMax of one answer, whatever the client allows
      * @param sessionSlots incremental sessions kept
+     * @param sessionBytes heap for all sessions
      * @param here by listener name
      */
     public FetchHandler(
@@ -87,6 +88,7 @@ public final class FetchHandler implements Handler {
             Timer timer,
             int bytesMax,
             int sessionSlots,
+            long sessionBytes,
             Function<String, Here> here,
             InstantSource clock,
             ReplicationThrottle throttle,
@@ -94,8 +96,11 @@ public final class FetchHandler implements Handler {
         this.rackAware = rackAware;
         this.throttle = throttle;
         this.reader = new FetchReader(partitions);
-        this.sessions =
-                new FetchSessions(sessionSlots, clock, Platform.current().newRandom());
+        this.sessions = new FetchSessions(
+                sessionSlots,
+                FetchSessions.partitionsFor(sessionBytes),
+                clock,
+                Platform.current().newRandom());
         this.timer = timer;
         this.bytesMax = bytesMax;
         this.here = here;

@@ -31,7 +31,6 @@ final class FetchSessions {
     /** The heap of a partition that has its own topic name of 63 characters; about half of it is typical. */
     private static final int PARTITION_BYTES = 320;
 
-    private static final int HEAP_DIVISOR = 10;
     static final long EVICT_MS = 120_000;
     private static final int NAME_CHARACTERS_PER_PARTITION = 64;
     private static final int INITIAL_EPOCH = 0;
@@ -121,10 +120,6 @@ final class FetchSessions {
     private final Map<Integer, FetchSession> sessions = new HashMap<>();
     private long partitionsHeld;
 
-    FetchSessions(int slots, InstantSource clock, Random random) {
-        this(slots, partitionsFor(Runtime.getRuntime().maxMemory()), clock, random);
-    }
-
     FetchSessions(int slots, long partitionsMax, InstantSource clock, Random random) {
         this.partitionsMax = partitionsMax;
         this.slots = slots;
@@ -132,8 +127,8 @@ final class FetchSessions {
         this.random = random;
     }
 
-    static long partitionsFor(long heapBytes) {
-        return heapBytes / HEAP_DIVISOR / PARTITION_BYTES;
+    static long partitionsFor(long bytes) {
+        return bytes / PARTITION_BYTES;
     }
 
     synchronized int size() {

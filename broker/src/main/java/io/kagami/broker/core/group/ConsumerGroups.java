@@ -55,6 +55,14 @@ final class ConsumerGroups {
         this.rules = rules;
     }
 
+    int count() {
+        return groups.size();
+    }
+
+    int countMax() {
+        return groupsMax;
+    }
+
     /** Null when there is no such group of this kind. */
     ConsumerGroup get(String groupId) {
         return groups.get(groupId);

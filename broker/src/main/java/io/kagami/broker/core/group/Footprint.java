@@ -35,6 +35,9 @@ final class Footprint {
     private static final long ASSIGNMENT_MIN = 512;
     private static final long OFFSET_METADATA_MIN = 64;
 
+    /** A member of a classic group, with 300 bytes for its IDs. */
+    static final long TYPICAL_MEMBER = MEMBER + PROTOCOLS_MIN + ASSIGNMENT_MIN + 300;
+
     private Footprint() {}
 
     static long group(String groupId) {

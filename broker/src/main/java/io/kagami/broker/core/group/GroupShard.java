@@ -6,6 +6,7 @@ import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.Outcome.Reply;
 import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
+import io.kagami.broker.core.shard.ShardSize;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -72,6 +73,12 @@ public final class GroupShard implements Shard<Outcome> {
                 limits.groupsMax(), groups, allowance, deadlines, rules, new Migration(rules, limits));
         this.members = new ClassicMembers(consumers, rules, deadlines);
         this.offsets = new OffsetRules(limits, groups, allowance, consumers, open, rebalance);
+    }
+
+    @Override
+    public ShardSize footprint() {
+        int ids = Math.max(groups.size(), consumers.count());
+        return new ShardSize(bytes(), ids * Footprint.TYPICAL_MEMBER, ids, consumers.countMax());
     }
 
     @Override

@@ -13,6 +13,9 @@ public interface Shard<O extends ShardOutcome> {
     /** The estimated heap that the state takes. It is a running sum. */
     long bytes();
 
+    /** Takes constant time. */
+    ShardSize footprint();
+
     /** The part of {@link #bytes} that committed offsets take, with the entries of their groups. */
     default long offsetBytes() {
         return 0;

@@ -2,6 +2,7 @@ package io.kagami.broker.core.txn;
 
 import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
+import io.kagami.broker.core.shard.ShardSize;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -80,6 +81,11 @@ public final class TxnShard implements Shard<TxnOutcome> {
         if (isOngoing(after)) {
             endsAt(after.startMs() + after.timeoutMs(), record.id());
         }
+    }
+
+    @Override
+    public ShardSize footprint() {
+        return new ShardSize(bytes, 0, known.size(), limits.idsMax());
     }
 
     @Override

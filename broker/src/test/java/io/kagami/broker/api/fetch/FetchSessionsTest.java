@@ -32,7 +32,7 @@ class FetchSessionsTest {
     private long now = 1_000_000;
     private final Session connection = new Session(new InetSocketAddress(0), "TEST");
     private final FetchSessions sessions = new FetchSessions(
-            2, FetchSessions.partitionsFor(384L << 20), () -> Instant.ofEpochMilli(now), new Random(1));
+            2, FetchSessions.partitionsFor((384L << 20) / 10), () -> Instant.ofEpochMilli(now), new Random(1));
 
     private static FetchRequestData request(int id, int epoch, FetchTopic... topics) {
         return new FetchRequestData().setSessionId(id).setSessionEpoch(epoch).setTopics(List.of(topics));

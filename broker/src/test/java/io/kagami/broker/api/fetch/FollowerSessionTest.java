@@ -47,6 +47,7 @@ class FollowerSessionTest {
                 timer,
                 1 << 20,
                 10,
+                1 << 20,
                 listener -> new FetchHandler.Here(1, "h", 1),
                 InstantSource.fixed(Instant.EPOCH),
                 ReplicationThrottle.NONE,
