@@ -206,6 +206,53 @@ groups:
           summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has reached its floor and takes no records."
           remedy: "Add disk space, or delete records with kafka-delete-records.sh. Writes and mirroring then resume automatically."
 
+      - alert: KagamiCoordinatorStateHigh
+        expr: kagami_coordinator_headroom_bytes < 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The groups of {{ $labels.instance }} need more than 70% of coordinator.state.max.bytes once their consumers join."
+          remedy: "Raise the heap or the limit, or delete unused groups and add them to groups.exclude."
+
+      - alert: KagamiCoordinatorCannotTakeOver
+        expr: |
+          max by (job, broker) (kagami_coordinator_takeover_bytes)
+          > min by (job, broker) (kagami_coordinator_headroom_bytes >= 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Broker {{ $labels.broker }} would be short of coordinator memory if another node failed."
+          remedy: "Raise the heap or coordinator.state.max.bytes, add a broker, or delete unused groups and add them to groups.exclude."
+
+      - alert: KagamiCoordinatorStateFull
+        expr: kagami_coordinator_state_bytes / kagami_coordinator_state_limit_bytes >= 0.9
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of coordinator.state.max.bytes. At the limit, it refuses new consumers and transactional IDs."
+          remedy: "Delete unused groups, or raise the heap or the limit."
+
+      - alert: KagamiCapacityLow
+        expr: kagami_capacity_used_ratio >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} is at {{ $value | humanizePercentage }} of its limit for {{ $labels.resource }}."
+          remedy: "Look up the resource under Capacity warnings in docs/reference/limits.md."
+
+      - alert: KagamiCleanerFailed
+        expr: kagami_cleaner_failed_logs > 0
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} logs of {{ $labels.instance }} cannot be compacted, and keep growing."
+          remedy: "Read the cause after 'Log cannot be compacted' in the server log. The cleaner retries by itself."
+
       - alert: KagamiListenerCertificateExpiring
         expr: kagami_listener_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         for: 5m

@@ -121,6 +121,35 @@ tests:
         exp_samples:
           - {labels: '{alertname="KagamiMirrorSyncStale"}', value: 1}
 
+  - name: limits come near at minute 2
+    interval: 1m
+    input_series:
+      - {series: 'kagami_coordinator_headroom_bytes{job="kagami", instance="a", broker="1"}', values: 20 20 -1x20}
+      - {series: 'kagami_coordinator_headroom_bytes{job="kagami", instance="b", broker="2"}', values: 20x22}
+      - {series: 'kagami_coordinator_takeover_bytes{job="kagami", instance="a", broker="2"}', values: 20 20 21x20}
+      - {series: 'kagami_coordinator_takeover_bytes{job="kagami", instance="c", broker="2"}', values: 15x22}
+      - {series: 'kagami_coordinator_takeover_bytes{job="kagami", instance="b", broker="1"}', values: 15x22}
+      - {series: 'kagami_coordinator_state_bytes{job="kagami", instance="a"}', values: 89 89 90x20}
+      - {series: 'kagami_coordinator_state_limit_bytes{job="kagami", instance="a"}', values: 100x22}
+      - {series: 'kagami_capacity_used_ratio{job="kagami", resource="files"}', values: 0.79 0.79 0.8x20}
+      - {series: 'kagami_cleaner_failed_logs{job="kagami"}', values: 0 0 1x20}
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 1m, exp_samples: []}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="KagamiCoordinatorStateFull"}', value: 1}
+      - expr: count by (alertname, broker) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="KagamiCoordinatorStateHigh", broker="1"}', value: 1}
+          - {labels: '{alertname="KagamiCoordinatorCannotTakeOver", broker="2"}', value: 1}
+          - {labels: '{alertname="KagamiCapacityLow"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
+        eval_time: 17m
+        exp_samples:
+          - {labels: '{alertname="KagamiCleanerFailed"}', value: 1}
+
   - name: the source is dismantled after a failover
     interval: 1m
     input_series:
