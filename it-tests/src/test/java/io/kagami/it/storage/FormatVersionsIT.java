@@ -173,6 +173,31 @@ class FormatVersionsIT {
     }
 
     @Test
+    void version7ContinuesToForwardAndToPush() throws IOException {
+        try (KagamiProcess source = FormatFixtures.open(7, "source");
+                KagamiProcess kagami = FormatFixtures.open(7, "moving");
+                Admin admin = Fill.admin(kagami.bootstrap());
+                Operator operator = new Operator(kagami)) {
+            assertThat(Fill.get(admin.listConsumerGroupOffsets("billing").partitionsToOffsetAndMetadata())
+                            .get(new TopicPartition("forwarded", 0))
+                            .offset())
+                    .isEqualTo(2);
+            assertThat(operator.receipts("pushed")).hasSize(1);
+            FormatFixtures.assertContinues(source, kagami, "dr", "forwarded");
+            Fill.one(kagami.bootstrap(), "forwarded", "pushed");
+            for (KagamiProcess side : List.of(source, kagami)) {
+                Eventually.succeeds(SOON, () -> {
+                    assertThat(Reading.values(side, "forwarded", "read_committed"))
+                            .containsExactly("a", "b", "c", "served", "served");
+                    assertThat(Reading.values(side, "pushed", "read_committed"))
+                            .containsExactly("a", "b", "c", "served");
+                });
+            }
+            kagami.mirrors("verify", "dr", "--topics", "forwarded,pushed").ok();
+        }
+    }
+
+    @Test
     void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
         try (SecuredKagami kagami = new SecuredKagami("format-3").scramListener()) {
             FormatFixtures.unzip(3, "secured", kagami.process());
