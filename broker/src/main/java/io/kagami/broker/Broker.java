@@ -507,12 +507,27 @@ public final class Broker implements AutoCloseable {
         MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
         ConfigAdmission admission = new ConfigAdmission(credentials);
         ShardContext node = new ShardContext(cluster, partitions, new NodeCalls(cluster, network.peers()), clock);
+        MetadataOptions metadataOptions = new MetadataOptions(
+                bound::advertised,
+                config.autoCreateTopics(),
+                config.deleteTopics(),
+                config.numPartitions(),
+                config.replicationFactor(),
+                config.topicDefaults(),
+                config.shown(),
+                live,
+                Map.of(
+                        OffsetsTopic.NAME,
+                        options.groupOptions().topic().asMade(),
+                        TxnTopic.NAME,
+                        options.txnOptions().topic().asMade()));
         ClusterMetadataPort metadata = new ClusterMetadataPort(
                 cluster,
                 partitions,
                 () -> live.now().topicDefaults(),
                 config.replicationFactor(),
-                new MirrorAclsPort(securityWriter, security.authorizer()));
+                new MirrorAclsPort(securityWriter, security.authorizer()),
+                metadataOptions);
         BrokerMirrors mirrors = begun(
                 "mirrors",
                 BrokerMirrors.start(node, metadata, groups.local(), options.mirrorOptions(credentials), registry));
@@ -546,20 +561,7 @@ public final class Broker implements AutoCloseable {
         families.add(commands.handlers());
         families.add(MetadataApis.handlers(
                 cluster,
-                new MetadataOptions(
-                        bound::advertised,
-                        config.autoCreateTopics(),
-                        config.deleteTopics(),
-                        config.numPartitions(),
-                        config.replicationFactor(),
-                        config.topicDefaults(),
-                        config.shown(),
-                        live,
-                        Map.of(
-                                OffsetsTopic.NAME,
-                                options.groupOptions().topic().asMade(),
-                                TxnTopic.NAME,
-                                options.txnOptions().topic().asMade())),
+                metadataOptions,
                 (topic, partition) -> partitions
                         .get(topic, partition)
                         .map(Partition::readable)

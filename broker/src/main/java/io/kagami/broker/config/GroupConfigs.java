@@ -5,6 +5,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.core.cluster.ClusterRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.core.cluster.StoredGroupConfigs;
 import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
 import java.util.ArrayList;
@@ -73,7 +74,28 @@ public final class GroupConfigs {
     }
 
     private Map<String, String> own(String group) {
-        return cluster.image().groupConfigs().getOrDefault(group, Map.of());
+        return overrides(StoredGroupConfigs.of(cluster.image(), group));
+    }
+
+    /** The overrides in effect. As in the coordinator, a synced value is clamped to the broker's bounds. */
+    public Map<String, String> overrides(StoredGroupConfigs stored) {
+        Map<String, String> overrides = new HashMap<>(stored.own());
+        for (Setting setting : SETTINGS) {
+            String synced = stored.synced().get(setting.key());
+            if (synced != null) {
+                Span span = setting.span(BrokerValues.of(cluster, context));
+                overrides.putIfAbsent(setting.key(), Integer.toString(span.of(synced)));
+            }
+        }
+        return overrides;
+    }
+
+    public Map<String, Integer> defaults() {
+        BrokerValues broker = BrokerValues.of(cluster, context);
+        Map<String, Integer> defaults = new LinkedHashMap<>();
+        SETTINGS.forEach(
+                setting -> defaults.put(setting.key(), setting.span(broker).usual()));
+        return defaults;
     }
 
     /** @param wanted keys, or null for all */
@@ -120,13 +142,14 @@ public final class GroupConfigs {
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);
         }
-        return cluster.propose(new GroupConfigChanged(group, changes))
+        StoredGroupConfigs stored = StoredGroupConfigs.of(cluster.image(), group);
+        return cluster.propose(new GroupConfigChanged(group, stored.changesOfClient(changes)))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
     }
 
     /** What is wrong with a group's settings as they would be, or null: first names, then what is no number, then bounds. */
-    private Refusal problem(Map<String, String> after) {
+    public Refusal problem(Map<String, String> after) {
         for (String key : after.keySet()) {
             if (SETTINGS.stream().noneMatch(setting -> setting.key().equals(key))) {
                 return invalid("Unknown group config name: " + key);

@@ -12,6 +12,7 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.RemoteSizes;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceSizes;
@@ -253,7 +254,7 @@ public final class StartPlan {
                         source,
                         reachable,
                         withAction(CREATE).stream().map(metadata.topics()::get).toList(),
-                        this::respond));
+                        local -> RemoteSizes.add(source, configs, local, this::respond)));
     }
 
     /** Topics with the same difference share a finding. */
@@ -300,6 +301,9 @@ public final class StartPlan {
     private void respond(SourceSizes.Sizes sizes) {
         if (sizes.problem() != null) {
             add(Severity.UNKNOWN, "DISK", null, StatusCode.SIZE_UNKNOWN.of(sizes.problem()));
+        }
+        if (!sizes.estimated().isEmpty()) {
+            add(Severity.WARNING, "DISK", null, StatusCode.SIZE_ESTIMATED.of(Texts.some(sizes.estimated())));
         }
         List<PlannedTopic> sized = topics.values().stream()
                 .map(topic -> new PlannedTopic(

@@ -14,6 +14,8 @@ import java.util.function.UnaryOperator;
  * @param overridden the keys that are set on the topic itself
  */
 public record EffectiveConfigs(Map<String, String> values, Set<String> overridden) {
+    public static final String TIERED = "remote.storage.enable";
+
     /** Kafka 3.6 split this limit into the next two, and Kafka 4.0 removed it. */
     private static final String TIMESTAMP_DIFFERENCE = "message.timestamp.difference.max.ms";
 
@@ -62,6 +64,10 @@ public record EffectiveConfigs(Map<String, String> values, Set<String> overridde
             }
         });
         return overrides;
+    }
+
+    public boolean isTiered() {
+        return Boolean.parseBoolean(values.get(TIERED));
     }
 
     /** Whether an application can notice a different value. */

@@ -104,6 +104,8 @@ public interface LocalCluster {
 
     Optional<LocalTopic> topic(String name);
 
+    Set<String> topicNames();
+
     Collection<LocalTopic> topicsOf(String mirror);
 
     /** Each call of the result returns the mirror's topics that have changed since its previous call; the first returns all. */
@@ -175,6 +177,8 @@ public interface LocalCluster {
     CompletionStage<Void> pinSource(String mirror, String sourceClusterId);
 
     LocalAcls acls();
+
+    LocalGroupConfigs groupConfigs();
 
     /** Whether a full disk, of any node, keeps the partition from taking records. Every node can tell. */
     boolean lacksSpace(MirrorPartition partition);

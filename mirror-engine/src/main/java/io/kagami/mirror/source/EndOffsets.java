@@ -20,6 +20,9 @@ import org.apache.kafka.common.protocol.Errors;
 /** Reads high watermarks, or the offsets at a timestamp, from the source's leaders with ListOffsets, which a byte quota does not empty. Used on the mirror's loop only. */
 public final class EndOffsets {
     private static final long LATEST = -1;
+    private static final long EARLIEST = -2;
+    private static final long EARLIEST_LOCAL = -4;
+    private static final short EARLIEST_LOCAL_VERSION = 8;
     private static final int PARTITIONS_PER_REQUEST = 2_000;
 
     /** @param error why the offset is -1; null if it is known, or if no record is as new as the requested timestamp */
@@ -53,6 +56,16 @@ public final class EndOffsets {
     public static void readCommitted(
             SourceCluster source, Collection<SourceKey> keys, long timestamp, Consumer<Map<SourceKey, End>> done) {
         new EndOffsets(source, timestamp, IsolationLevel.READ_COMMITTED, done).start(keys);
+    }
+
+    /** As {@link #read}, for the log start offsets. */
+    static void readStarts(SourceCluster source, Collection<SourceKey> keys, Consumer<Map<SourceKey, End>> done) {
+        new EndOffsets(source, EARLIEST, IsolationLevel.READ_UNCOMMITTED, done).start(keys);
+    }
+
+    /** As {@link #read}, for the first offsets in local segments. They are 0 on a broker that is too old for tiered storage. */
+    static void readLocalStarts(SourceCluster source, Collection<SourceKey> keys, Consumer<Map<SourceKey, End>> done) {
+        new EndOffsets(source, EARLIEST_LOCAL, IsolationLevel.READ_UNCOMMITTED, done).start(keys);
     }
 
     private void start(Collection<SourceKey> keys) {
@@ -104,6 +117,9 @@ public final class EndOffsets {
                                                 ? new End(row.offset(), null)
                                                 : End.unknown("ListOffsets returned no offset ("
                                                         + Errors.forCode(row.errorCode()) + ")"))));
+                        if (timestamp == EARLIEST_LOCAL && reply.version() < EARLIEST_LOCAL_VERSION) {
+                            keys.forEach(key -> ends.put(key, new End(0, null)));
+                        }
                     }
                     finishOne();
                 },

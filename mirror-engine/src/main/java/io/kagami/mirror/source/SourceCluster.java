@@ -32,6 +32,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -59,6 +60,7 @@ public final class SourceCluster {
 
     private boolean reliableEpochs = true;
     private boolean redirects;
+    private boolean groupConfigs;
     private String pinned;
     private String wrongClusterId;
     private long unreachableSinceMs = -1;
@@ -367,6 +369,16 @@ public final class SourceCluster {
 
     public boolean redirects() {
         return redirects;
+    }
+
+    /** Group configs came with version 1 of ConsumerGroupHeartbeat, in Kafka 4.0. */
+    void onGroupCoordinator(Connection connection) {
+        groupConfigs = connection.version(ApiKeys.CONSUMER_GROUP_HEARTBEAT.id).orElse(0) >= 1;
+    }
+
+    /** False until offsets have been read. A broker without group configs logs an error for each request for them. */
+    public boolean hasGroupConfigs() {
+        return groupConfigs;
     }
 
     public int fetchVersionMax() {

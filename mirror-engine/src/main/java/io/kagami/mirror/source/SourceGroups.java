@@ -240,6 +240,7 @@ public final class SourceGroups {
     }
 
     private void fetch(Connection connection, Collection<String> groups, Runnable done) {
+        source.onGroupCoordinator(connection);
         int version = Math.min(connection.version(OFFSET_FETCH).orElse(0), OFFSET_FETCH_MAX);
         int perRequest = groupsPerRequest(version);
         Windows.run(

@@ -26,9 +26,10 @@ public final class SourceSizes {
 
     /**
      * @param bytes of one replica; a topic is missing if one of its partitions was not reported
+     * @param estimated the topics whose bytes include an estimate of the remote tier
      * @param problem why topics may be missing, or null
      */
-    public record Sizes(Map<String, Long> bytes, String problem) {}
+    public record Sizes(Map<String, Long> bytes, List<String> estimated, String problem) {}
 
     private SourceSizes(SourceCluster source) {
         this.source = source;
@@ -97,6 +98,7 @@ public final class SourceSizes {
         }
         return new Sizes(
                 bytes,
+                List.of(),
                 bytes.size() == topics.size()
                         ? null
                         : Objects.requireNonNullElse(problem, "the source did not report all partitions"));

@@ -5,6 +5,7 @@ import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -37,6 +38,7 @@ public final class Syncs {
     private final MirrorContext mirror;
     private final SyncedGroups synced;
     private final GroupSync groupSync;
+    private final GroupConfigSync groupConfigs;
     private final GroupComparison comparison;
     private final ReceiptOffsets receiptOffsets;
     private final OffsetClamp clamp;
@@ -58,6 +60,7 @@ public final class Syncs {
         this.acls = new AclSync(mirror, source);
         this.synced = new SyncedGroups(mirror);
         this.groupSync = new GroupSync(mirror, source, synced, leaders);
+        this.groupConfigs = new GroupConfigSync(mirror, source, synced);
         this.comparison = new GroupComparison(mirror, leaders, synced);
         this.receiptOffsets = new ReceiptOffsets(comparison::compare, mirror.executor()::post);
         this.onSource = new GroupsOnSource(mirror, source, synced);
@@ -72,7 +75,12 @@ public final class Syncs {
         groupSync.retain(topics);
         comparison.retain(topics);
         clamp.retain(topics);
-        groupSync.round(drainsWaiting > 0, outcome -> compareGroups(() -> done.with(outcome)));
+        groupSync.round(
+                drainsWaiting > 0,
+                outcome -> compareGroups(() -> {
+                    done.with(outcome);
+                    groupConfigs.onOffsetsSynced();
+                }));
     }
 
     private List<LocalTopic> activeTopics() {
@@ -210,7 +218,8 @@ public final class Syncs {
             drainsWaiting++;
             groups.now(() -> {
                 drainsWaiting--;
-                done.accept(problems(topics));
+                List<String> problems = problems(topics);
+                groupConfigs.now(() -> done.accept(problems));
             });
         }));
     }
@@ -220,7 +229,8 @@ public final class Syncs {
      * mirror's configuration asks for, or that only lag causes, is a warning.
      */
     public void compare(List<String> topics, Consumer<List<MirrorFinding>> done) {
-        acls.timer().now(() -> configs.now(() -> groups.now(() -> done.accept(findings(topics)))));
+        acls.timer()
+                .now(() -> configs.now(() -> groups.now(() -> groupConfigs.now(() -> done.accept(findings(topics))))));
     }
 
     private List<MirrorFinding> findings(List<String> topics) {
@@ -228,10 +238,14 @@ public final class Syncs {
         problems(topics)
                 .forEach(text -> add(findings, Severity.UNKNOWN, "SYNC", List.of(StatusCode.SYNC_FAILED.of(text))));
         List<String> known = topics.stream().filter(configSync::isKnown).toList();
-        Map<Boolean, List<Notice>> excluded = configSync.differences(known, Integer.MAX_VALUE).stream()
-                .collect(Collectors.partitioningBy(notice -> notice.is(StatusCode.CONFIG_EXCLUDED)));
-        add(findings, Severity.ERROR, "CONFIG", excluded.get(false));
-        add(findings, Severity.WARNING, "CONFIG", excluded.get(true));
+        Map<Boolean, List<Notice>> expected = configSync.differences(known, Integer.MAX_VALUE).stream()
+                .collect(Collectors.partitioningBy(this::isExpected));
+        add(findings, Severity.ERROR, "CONFIG", expected.get(false));
+        add(findings, Severity.WARNING, "CONFIG", expected.get(true));
+        add(findings, Severity.ERROR, "CONFIG", groupConfigs.differences(topics));
+        add(findings, Severity.UNKNOWN, "CONFIG", groupConfigs.failures(topics));
+        add(findings, Severity.WARNING, "CONFIG", groupConfigs.denials());
+        add(findings, Severity.WARNING, "CONFIG", groupConfigs.localChoices(topics));
         add(findings, Severity.ERROR, "GROUP_OFFSETS", comparison.differences(topics, row -> !row.isExpected()));
         add(findings, Severity.WARNING, "GROUP_OFFSETS", comparison.differences(topics, row -> row.isExpected()));
         add(findings, Severity.WARNING, "GROUP_OFFSETS", groupSync.unsynced());
@@ -248,6 +262,15 @@ public final class Syncs {
             add(findings, Severity.WARNING, "GROUP_OFFSETS", List.of(StatusCode.GROUPS_FILTERED.of()));
         }
         return findings;
+    }
+
+    /** Whether the topic config is excluded, or belongs to a feature that Kagami does not have. */
+    private boolean isExpected(Notice difference) {
+        String key = difference.values().get("config");
+        return difference.is(StatusCode.CONFIG_EXCLUDED)
+                || (difference.is(StatusCode.CONFIG_REFUSED)
+                        && (key.equals(EffectiveConfigs.TIERED)
+                                || !mirror.cluster().configNames().contains(key)));
     }
 
     private static void add(List<MirrorFinding> findings, Severity severity, String kind, List<Notice> notices) {
@@ -268,6 +291,8 @@ public final class Syncs {
         List<Notice> differences = new ArrayList<>(configSync.differences(topic));
         differences.addAll(comparison.differences(List.of(topic), row -> true));
         differences.addAll(groupSync.differences(topic));
+        differences.addAll(groupConfigs.differences(List.of(topic)));
+        differences.addAll(groupConfigs.failures(List.of(topic)));
         differences.addAll(clamp.differences(topic));
         differences.addAll(acls.differences());
         return differences.stream().map(Notice::text).toList();
@@ -290,9 +315,13 @@ public final class Syncs {
             // While a topic is mirrored, a clamped offset is ordinary lag.
             differences.addAll(comparison.differences(topics, row -> row.difference() != GroupDifference.CLAMPED));
             differences.addAll(groupSync.unsynced());
+            differences.addAll(groupConfigs.differences(topics));
+            differences.addAll(groupConfigs.failures(topics));
             differences.addAll(groupSync.refused(topics));
         }
-        return groups.report(new SyncNotes(groups.last().notes(), differences, moves.warnings()));
+        List<Notice> warnings = new ArrayList<>(moves.warnings());
+        warnings.addAll(groupConfigs.denials());
+        return groups.report(new SyncNotes(groups.last().notes(), differences, warnings));
     }
 
     public void close() {

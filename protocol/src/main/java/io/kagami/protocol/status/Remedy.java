@@ -56,6 +56,8 @@ public enum Remedy {
     ALLOW_DESCRIBE_CLUSTER("Allow the mirror's principal DESCRIBE on the source cluster, or set acls.exclude=*"),
     ALLOW_DESCRIBE_GROUPS(
             "If it has groups, allow the mirror's principal DESCRIBE on them, or their offsets are not synced"),
+    ALLOW_GROUP_CONFIGS(
+            "Allow the mirror's principal DESCRIBE_CONFIGS on these groups, or set their configs on the destination"),
     SET_CONFIGS("Set the intended values with kafka-configs"),
     SET_AUTHORIZER("Set authorizer.class.name"),
     INCLUDE_ACLS("Select them with acls.include and acls.exclude"),
@@ -74,7 +76,7 @@ public enum Remedy {
     USE_CLASSIC_PROTOCOL(
             "Start these applications on the destination with group.protocol=classic, which resumes from the synced offsets"),
     USE_CONSUMER_GROUP(
-            "Change these applications to consumer groups before they move, or add the groups to groups.exclude"),
+            "Change these applications to consumer groups and set their offsets before they start, or add the groups to groups.exclude"),
     RAISE_REPLICATION("Raise {config} on every node"),
     RESTORE_REPLICAS("{steps}"),
     FREE_DISKS("Free the full disks"),

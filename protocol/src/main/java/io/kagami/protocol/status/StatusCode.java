@@ -177,6 +177,11 @@ public enum StatusCode {
     GROUPS_DESTINATION_ONLY("groups with no known offset on the source: {groups}"),
     GROUPS_DENIED("groups not synced because of a missing ACL: {groups}"),
     GROUPS_REFUSED("the destination had no room for the offsets of some groups, including {groups}"),
+    GROUP_CONFIGS_DIFFER("group configs that are overridden or out of bounds on the destination: {groups}"),
+    GROUP_CONFIGS_NOT_SYNCED("the configs of group {groups} are not synced: {reason}"),
+    GROUP_CONFIGS_DENIED(
+            "the configs of these groups cannot be read on the source and are not synced: {groups}",
+            Remedy.ALLOW_GROUP_CONFIGS),
     SHARE_GROUPS("share groups are not synced, and cannot run on the destination: {groups}", Remedy.USE_CONSUMER_GROUP),
     STREAMS_GROUPS(
             "these groups use group.protocol=streams, which the destination does not support: {groups}",
@@ -241,6 +246,7 @@ public enum StatusCode {
     PATTERN_QUOTED("{config}: {pattern} matches no {subject}; its quotes are part of the pattern"),
     PATTERN_GLOB("{config}: {pattern} looks like a glob, but is read as a regular expression; did you mean {regex}?"),
     SIZE_UNKNOWN("the size of the source topics is unknown: {reason}"),
+    SIZE_ESTIMATED("the size in tiered storage is estimated from the local segments for topic {topics}"),
     FREE_SPACE_UNKNOWN("the destination's free disk space is unknown: {reason}"),
     DISK_TOO_SMALL("broker {broker} has {free} free and would receive {estimate}", Remedy.ADD_DISK_SPACE),
 

@@ -49,7 +49,7 @@ public record ConsumerLimits(
         }
 
         /** @param own the group's setting or null; out of range after the bounds were changed, it is taken to the nearest */
-        int of(String own) {
+        public int of(String own) {
             return own == null ? usual : Math.max(min, Math.min(max, Integer.parseInt(own.trim())));
         }
     }

@@ -4,6 +4,7 @@ import com.google.re2j.Pattern;
 import com.google.re2j.PatternSyntaxException;
 import io.kagami.broker.core.cluster.AclTable;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.StoredGroupConfigs;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.ConsumerGroup.Seat;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Holding;
@@ -77,7 +78,7 @@ final class ConsumerRules {
 
     /** What the group has set for itself. */
     Map<String, String> ownSettings(String groupId) {
-        return image.groupConfigs().getOrDefault(groupId, Map.of());
+        return StoredGroupConfigs.of(image, groupId).overrides();
     }
 
     void image(ClusterImage newer) {

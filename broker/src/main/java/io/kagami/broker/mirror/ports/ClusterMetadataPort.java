@@ -2,6 +2,8 @@ package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.Placement;
+import io.kagami.broker.config.ConfigContext;
+import io.kagami.broker.config.GroupConfigs;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
@@ -35,6 +37,7 @@ import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalCluster.TopicDelta;
+import io.kagami.mirror.ports.LocalGroupConfigs;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.MirrorError;
 import java.util.ArrayList;
@@ -60,6 +63,7 @@ public final class ClusterMetadataPort implements LocalCluster {
     private final Leadership leadership;
     private final CleaningGate cleaning;
     private final LocalAcls acls;
+    private final LocalGroupConfigs groupConfigs;
     private final Supplier<FullDisks> fullDisks;
 
     /** Consecutive topics of a sync usually have equal configs. */
@@ -76,13 +80,15 @@ public final class ClusterMetadataPort implements LocalCluster {
             PartitionTable partitions,
             Supplier<Map<String, String>> topicDefaults,
             int replicationFactor,
-            LocalAcls acls) {
+            LocalAcls acls,
+            ConfigContext configs) {
         this.cluster = cluster;
         this.topicDefaults = topicDefaults;
         this.replicationFactor = replicationFactor;
         this.leadership = new ClusterLeadership(cluster);
         this.cleaning = partitions.cleaning();
         this.acls = acls;
+        this.groupConfigs = new GroupConfigsPort(cluster, new GroupConfigs(cluster, configs));
         this.fullDisks = partitions::fullDisks;
     }
 
@@ -104,6 +110,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public Optional<LocalTopic> topic(String name) {
         return Optional.ofNullable(cluster.image().topics().get(name)).map(ClusterMetadataPort::local);
+    }
+
+    @Override
+    public Set<String> topicNames() {
+        return Set.copyOf(cluster.image().topics().keySet());
     }
 
     @Override
@@ -375,6 +386,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public Collection<String> configNames() {
         return TopicConfigs.names();
+    }
+
+    @Override
+    public LocalGroupConfigs groupConfigs() {
+        return groupConfigs;
     }
 
     @Override

@@ -17,6 +17,8 @@ import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
+import org.apache.kafka.common.message.DescribeLogDirsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
@@ -58,6 +60,8 @@ record SourceApis(Source source, int self) {
             return source.groups.fetch(self, offsets);
         } else if (request instanceof DescribeConfigsRequestData configs) {
             return configs(configs);
+        } else if (request instanceof DescribeLogDirsRequestData) {
+            return new DescribeLogDirsResponseData();
         } else if (request instanceof DescribeAclsRequestData) {
             return source.acls;
         } else if (request instanceof DescribeUserScramCredentialsRequestData) {
@@ -127,6 +131,10 @@ record SourceApis(Source source, int self) {
     private DescribeConfigsResponseData configs(DescribeConfigsRequestData request) {
         DescribeConfigsResponseData body = new DescribeConfigsResponseData();
         request.resources().forEach(r -> {
+            if (r.resourceType() == ConfigResource.Type.GROUP.id()) {
+                body.results().add(source.groups.describeConfigs(r.resourceName()));
+                return;
+            }
             DescribeConfigsResponseData.DescribeConfigsResult result =
                     new DescribeConfigsResponseData.DescribeConfigsResult()
                             .setResourceName(r.resourceName())

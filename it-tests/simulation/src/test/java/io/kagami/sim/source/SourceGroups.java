@@ -11,6 +11,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
@@ -26,6 +29,7 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopic;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
 /** Groups of the simulated source, each with one of its brokers as coordinator. */
 public final class SourceGroups {
@@ -46,6 +50,12 @@ public final class SourceGroups {
     /** Groups with a member, which refuse the commits of others. */
     public final Set<String> active = new TreeSet<>();
 
+    /** Config overrides by group. */
+    public final Map<String, Map<String, String>> configs = new TreeMap<>();
+
+    public final Map<String, String> defaults = new TreeMap<>();
+    public Errors configsError = Errors.NONE;
+    public int configReads;
     public int requests;
     /** The offsets that were returned for each group and partition. */
     private final Map<List<?>, Set<Long>> served = new HashMap<>();
@@ -67,6 +77,27 @@ public final class SourceGroups {
 
     public int coordinator(String group) {
         return movedTo.getOrDefault(group, 1 + Math.floorMod(group.hashCode(), 3));
+    }
+
+    DescribeConfigsResult describeConfigs(String group) {
+        configReads++;
+        var result = new DescribeConfigsResult()
+                .setResourceType(ConfigResource.Type.GROUP.id())
+                .setResourceName(group)
+                .setErrorCode(configsError.code());
+        if (configsError == Errors.NONE) {
+            Map<String, String> own = configs.getOrDefault(group, Map.of());
+            Map<String, String> all = new TreeMap<>(defaults);
+            all.putAll(own);
+            all.forEach((key, value) -> result.configs()
+                    .add(new DescribeConfigsResourceResult()
+                            .setName(key)
+                            .setValue(value)
+                            .setConfigSource(
+                                    (own.containsKey(key) ? ConfigSource.GROUP_CONFIG : ConfigSource.DEFAULT_CONFIG)
+                                            .id())));
+        }
+        return result;
     }
 
     ListGroupsResponseData list(int node) {
