@@ -6,6 +6,7 @@ import io.kagami.broker.config.KafkaDynamicConfigs;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.net.SocketServer;
+import io.kagami.broker.scrub.ScrubLoop;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -55,7 +56,14 @@ public final class DynamicBrokerConfig implements DynamicConfigValidator {
 
     /** The free-space floor of the log directories, as {@link io.kagami.log.disk.SpaceFloor#bytes} takes it. */
     public long minFreeBytes() {
-        BrokerKey key = BrokerKey.MIN_FREE_BYTES;
+        return number(BrokerKey.MIN_FREE_BYTES);
+    }
+
+    ScrubLoop.Settings scrubSettings() {
+        return new ScrubLoop.Settings(number(BrokerKey.SCRUB_INTERVAL), number(BrokerKey.SCRUB_RATE));
+    }
+
+    private long number(BrokerKey key) {
         return Long.parseLong(changed.getOrDefault(key.key(), key.valueIn(file)).trim());
     }
 

@@ -5,6 +5,7 @@ import io.kagami.protocol.Layout.Nullable;
 import io.kagami.protocol.Layout.Tag;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.SyncNotes;
 import java.nio.ByteBuffer;
@@ -296,6 +297,25 @@ public final class MirrorMessages {
     /** @param acknowledged the entries that this request has changed */
     public record AcknowledgeMirrorLedgerResponse(
             short errorCode, @Nullable String errorMessage, List<LedgerEntryState> acknowledged)
+            implements ResponseBody {}
+
+    /**
+     * @param nodes empty for all
+     * @param bytesPerSecond of the pass that it starts; 0 for each node's configured rate
+     * @param forwarded whether a broker has sent it to a controller-only node, which then responds only for itself
+     */
+    public record ScrubRequest(List<Integer> nodes, long bytesPerSecond, boolean forwarded) implements Body {
+        /** A slower pass would hold up the following ones for years. */
+        public static final long BYTES_PER_SECOND_MIN = 100_000;
+
+        public ScrubRequest(List<Integer> nodes, long bytesPerSecond) {
+            this(nodes, bytesPerSecond, false);
+        }
+    }
+
+    /** @param losses the cluster's unacknowledged lost ranges */
+    public record ScrubResponse(
+            short errorCode, @Nullable String errorMessage, List<NodeScrub> nodes, List<MirrorFinding> losses)
             implements ResponseBody {}
 
     /**

@@ -104,7 +104,12 @@ public final class NodeCheck {
         return merged;
     }
 
-    private static MirrorFinding located(int node, NodeFinding found) {
+    /** One node's findings, with the same limits as in a check. */
+    public static List<MirrorFinding> listed(int node, List<NodeFinding> findings) {
+        return merge(List.of(new Response(node, new Report(findings, null))), topic -> true);
+    }
+
+    public static MirrorFinding located(int node, NodeFinding found) {
         Notice notice = found.notice().with(Notice.NODE, node);
         if (found.partition() >= 0) {
             notice = notice.with(Notice.SUBJECTS, found.topic() + "-" + found.partition());

@@ -51,7 +51,7 @@ public final class IoPace implements Pace {
     }
 
     /** Waits for a time, or less when everything ends or the rate is changed. */
-    synchronized void rest(long ms) {
+    public synchronized void rest(long ms) {
         waitUntil(nanoClock.getAsLong() + ms * 1_000_000);
     }
 
@@ -69,7 +69,7 @@ public final class IoPace implements Pace {
         }
     }
 
-    synchronized boolean stopped() {
+    public synchronized boolean stopped() {
         return stopped;
     }
 

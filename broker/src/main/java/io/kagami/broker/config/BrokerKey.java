@@ -7,6 +7,7 @@ import static io.kagami.broker.config.ValueRule.ints;
 import static io.kagami.broker.config.ValueRule.longs;
 
 import io.kagami.broker.api.BrokerSetting;
+import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.config.ConfigDef;
@@ -221,6 +222,18 @@ public enum BrokerKey {
             longs(-1),
             Update.DYNAMIC,
             "Free space at which a log directory stops taking records. -1 means 2% of the disk, between 256 MiB and 4 GiB, but at most a quarter of it. 0 disables the floor."),
+    SCRUB_INTERVAL(
+            "log.scrub.interval.ms",
+            "604800000",
+            longs(1_000),
+            Update.DYNAMIC,
+            "Time from the start of one scrub pass to the start of the next."),
+    SCRUB_RATE(
+            "log.scrub.io.max.bytes.per.second",
+            "8388608",
+            longs(ScrubRequest.BYTES_PER_SECOND_MIN),
+            Update.DYNAMIC,
+            "Limit on the read rate of the scrub. Each segment counts as 128 KiB more than its size."),
     METADATA_LOG_DIR(
             "metadata.log.dir",
             "",

@@ -66,6 +66,13 @@ public enum Remedy {
     CHECK_SUPER_USERS("Check that they are also the source's"),
     UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with kagami acls"),
     CREATE_CREDENTIALS("Create them with kafka-configs"),
+    AWAIT_REPAIR(
+            "The repair is automatic. If it waits for a node or the source, start that, reassign the partition without the node, or fail over"),
+    ACKNOWLEDGE_LOSS("Review the loss with kagami ledger, and then add --acknowledge"),
+    FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run kagami storage scrub"),
+    RUN_SCRUB("Run kagami storage scrub --status. If the pass is too slow, raise log.scrub.io.max.bytes.per.second"),
+    SCRUB_AGAIN("When the node responds, run `kagami storage scrub< --nodes {node}>`"),
+    UPGRADE_NODE("Upgrade the node"),
     READ_LEDGER("Run `kagami ledger< --mirror {mirror}>`"),
     MOVE_PRODUCERS("Move the remaining producers to the destination, and copy their records from the source"),
     RESTORE_OR_EXCLUDE(

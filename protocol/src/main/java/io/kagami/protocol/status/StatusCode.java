@@ -322,6 +322,17 @@ public enum StatusCode {
             Remedy.CHECK_READINESS),
     REPLICAS_FULL("too few replicas have room for records: {disks}"),
     DISK_HUNG("{disk}"),
+    DAMAGE_PENDING(
+            "offsets {firstOffset} to {lastOffset} are damaged and not repaired yet< ({reason})>", Remedy.AWAIT_REPAIR),
+    DAMAGE_LOST(
+            "offsets {firstOffset} to {lastOffset} are affected by damage of which no intact copy was found, so consumers miss records",
+            Remedy.ACKNOWLEDGE_LOSS),
+    DAMAGE_REPAIRED("damage was found and repaired (segments: {count})"),
+    FILE_DAMAGED("the file {file} is damaged and cannot be rewritten", Remedy.FIX_DISK_AND_SCRUB),
+    SCRUB_INCOMPLETE("the scrub could not verify {count} of the logs, first {reason}", Remedy.FIX_DISK_AND_SCRUB),
+    SCRUB_OVERDUE("no scrub pass has been completed for {days} days", Remedy.RUN_SCRUB),
+    SCRUB_UNREACHABLE("the result of its scrub is unknown: {reason}", Remedy.SCRUB_AGAIN),
+    SCRUB_UNSUPPORTED("its release has no scrub", Remedy.UPGRADE_NODE),
     CHECK_UNFINISHED("the check did not finish on node {nodeId}"),
 
     // Findings of a verification

@@ -39,6 +39,11 @@ public record Registration(
 
     public record Endpoint(String host, int port) {}
 
+    /** Whether the node's release has a scrub. */
+    public boolean scrubs() {
+        return version > VERSION_5;
+    }
+
     public Registration {
         endpoints = Map.copyOf(endpoints);
     }
