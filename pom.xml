@@ -98,6 +98,7 @@
 
     <!-- what Chronicle Bytes needs of the JDK; bin/kagami passes the same -->
     <chronicle.jvm>--add-opens=java.base/java.lang.reflect=ALL-UNNAMED --add-exports=java.base/jdk.internal.ref=ALL-UNNAMED --add-exports=java.base/sun.nio.ch=ALL-UNNAMED</chronicle.jvm>
+    <jdk.jvm></jdk.jvm>
     <!-- test JVMs are too short-lived to repay the optimizing compiler -->
     <test.jvm>-XX:TieredStopAtLevel=1</test.jvm>
     <!-- tracks every buffer, but does not record a stack trace for each read and write -->
@@ -218,7 +219,7 @@
           <configuration>
             <!-- seeds are fixed, so jqwik needs no database of failures, which several JVMs would write.
                  Surefire can report success for a JVM that ran out of memory and skipped its remaining classes, unless that JVM exits. -->
-            <argLine>${chronicle.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${test.jvm} ${module.jvm} ${leak.detection} -Djqwik.database=</argLine>
+            <argLine>${chronicle.jvm} ${jdk.jvm} -XX:+UseSerialGC -XX:+ExitOnOutOfMemoryError ${test.jvm} ${module.jvm} ${leak.detection} -Djqwik.database=</argLine>
             <excludedGroups>${test.excluded.tags}</excludedGroups>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
@@ -290,6 +291,12 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- As in bin/kagami. Without these options, Netty uses other buffers than it does in a broker. -->
+      <id>jdk-24</id>
+      <activation><jdk>[24,)</jdk></activation>
+      <properties><jdk.jvm>--enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow</jdk.jvm></properties>
+    </profile>
     <profile>
       <id>full</id>
       <!-- also active with -Dtest, so that a named test runs whatever its tier -->

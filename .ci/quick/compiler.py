@@ -12,7 +12,7 @@ from pathlib import Path
 
 import classfile
 import maven
-from maven import OUTPUT, TOOLS, digest
+from maven import OUTPUT, TOOLS, digest, jdk
 
 FLAGS = ["--release", "17", "-encoding", "UTF-8", "-g", "-parameters", "-XDstringConcat=inline", "-proc:none"]
 
@@ -37,10 +37,6 @@ class Source:
                 used[name] = other.shape + "".join(text for word, text in other.members.items() if word in self.words)
                 pending.update(other.parents)
         return digest(*sorted(used.values()))
-
-
-def jdk(program):
-    return Path(os.environ["JAVA_HOME"], "bin", program) if os.environ.get("JAVA_HOME") else program
 
 
 def joined(paths):
@@ -92,7 +88,9 @@ def build(module, kind):
     """Compiles the changed sources of src/KIND and those that they affect. Upstream modules must be built first."""
     root, output, saved = module / "src" / kind / "java", module / OUTPUT / kind, module / OUTPUT / f"{kind}.state"
     path = class_path(module, kind)
-    setup = digest(*FLAGS, *(each.name for each in path))
+    # Compilers number lambdas differently, and a mutant must match the class that it replaces.
+    newer = [str(maven.jdk_version())] if maven.jdk_version() > 17 else []
+    setup = digest(*FLAGS, *newer, *(each.name for each in path))
     previous, state, resources = pickle.loads(saved.read_bytes()) if saved.exists() else (None, {}, set())
     if previous != setup or not output.exists():
         state = {}

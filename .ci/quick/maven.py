@@ -1,6 +1,7 @@
 """The modules, class paths and flags that the poms define."""
 import functools
 import hashlib
+import os
 import re
 import subprocess
 import sys
@@ -21,11 +22,24 @@ def modules():
     return [Path(each.text) for each in pom(".").findall("modules/module") if Path(each.text).is_dir()]
 
 
+def jdk(program):
+    return Path(os.environ["JAVA_HOME"], "bin", program) if os.environ.get("JAVA_HOME") else program
+
+
+@functools.cache
+def jdk_version():
+    return int(re.search(r"\d+", subprocess.check_output([jdk("java"), "--full-version"], text=True))[0])
+
+
+def is_active(profile):
+    file, versions = profile.findtext("activation/file/exists"), profile.findtext("activation/jdk")
+    return (file and Path(file).exists()) or (versions and jdk_version() >= int(versions.strip("[,)")))
+
+
 def expand(module, text, overrides=()):
     values = {each.tag: each.text or "" for where in (".", module) for each in pom(where).findall("properties/*")}
-    for profile in pom(module).findall("profiles/profile"):
-        required = profile.findtext("activation/file/exists")
-        if required and Path(required).exists():
+    for where in (".", module):
+        for profile in filter(is_active, pom(where).findall("profiles/profile")):
             values.update((each.tag, each.text) for each in profile.findall("properties/*"))
     values.update({
         "project.version": pom(".").findtext("version"),

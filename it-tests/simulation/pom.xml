@@ -67,7 +67,7 @@
           <systemPropertyVariables><kagami.root>${maven.multiModuleProjectDirectory}</kagami.root></systemPropertyVariables>
           <!-- hashCode=2 makes identity hashes constant, so that a seed replays in every JVM. -->
           <argLine>${coverage.jvm} -javaagent:${project.build.directory}/${project.build.finalName}-agent.jar
-            -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 ${priority.jvm}
+            -XX:+UnlockExperimentalVMOptions -XX:hashCode=2 ${priority.jvm} ${jdk.jvm}
             -XX:+UseSerialGC -Xmx2g -Xmn256m -XX:+ExitOnOutOfMemoryError ${test.jvm} -Dio.netty.leakDetection.level=disabled -Djqwik.database=</argLine>
         </configuration>
       </plugin>

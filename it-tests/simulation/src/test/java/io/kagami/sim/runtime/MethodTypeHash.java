@@ -6,7 +6,7 @@ import org.objectweb.asm.Opcodes;
 
 /**
  * Makes {@code MethodType} hash its classes by name. With constant identity hashes, linking a lambda would search all interned types of its arity.
- * Classes of the boot loader keep the hash 1, because their types are already interned.
+ * Classes of the boot loader keep their identity hash, because their types are already interned.
  */
 final class MethodTypeHash extends ClassVisitor {
     MethodTypeHash(ClassVisitor next) {
@@ -19,7 +19,7 @@ final class MethodTypeHash extends ClassVisitor {
         return name.equals("hashCode") ? new ByName(next) : next;
     }
 
-    /** Replaces {@code type.hashCode()} with {@code Objects.hashCode(type.getClassLoader()) * type.getName().hashCode() + 1}. */
+    /** Replaces {@code type.hashCode()} with {@code Objects.hashCode(type.getClassLoader()) * type.getName().hashCode() + type.hashCode()}. */
     private static final class ByName extends MethodVisitor {
         ByName(MethodVisitor next) {
             super(Opcodes.ASM9, next);
@@ -32,6 +32,7 @@ final class MethodTypeHash extends ClassVisitor {
                 return;
             }
             super.visitInsn(Opcodes.DUP);
+            super.visitInsn(Opcodes.DUP);
             super.visitMethodInsn(opcode, "java/lang/Class", "getClassLoader", "()Ljava/lang/ClassLoader;", false);
             super.visitMethodInsn(
                     Opcodes.INVOKESTATIC, "java/util/Objects", "hashCode", "(Ljava/lang/Object;)I", false);
@@ -39,7 +40,8 @@ final class MethodTypeHash extends ClassVisitor {
             super.visitMethodInsn(opcode, "java/lang/Class", "getName", "()Ljava/lang/String;", false);
             super.visitMethodInsn(opcode, "java/lang/String", "hashCode", "()I", false);
             super.visitInsn(Opcodes.IMUL);
-            super.visitInsn(Opcodes.ICONST_1);
+            super.visitInsn(Opcodes.SWAP);
+            super.visitMethodInsn(opcode, owner, name, type, isInterface);
             super.visitInsn(Opcodes.IADD);
         }
     }
