@@ -17,11 +17,19 @@ public record DamagedRange(long startOffset, long endOffset, long affectedOffset
         RECORDED
     }
 
+    static DamagedRange pending(long startOffset, long endOffset) {
+        return new DamagedRange(startOffset, endOffset, startOffset, State.PENDING);
+    }
+
+    public boolean isPending() {
+        return state == State.PENDING;
+    }
+
     DamagedRange in(State next) {
         return new DamagedRange(startOffset, endOffset, affectedOffset, next);
     }
 
     boolean overlaps(long from, long to) {
-        return startOffset < to && from < endOffset;
+        return from < to && startOffset < to && from < endOffset;
     }
 }

@@ -44,6 +44,11 @@ public final class FileLogDirectory implements LogDirectory {
     private final Set<LogName> found = ConcurrentHashMap.newKeySet();
     private final Map<LogName, PartitionLog> logs = new ConcurrentHashMap<>();
     private final LogSelection offlineLogs = new LogSelection(logs.values(), PartitionLog::offline);
+    private final LogSelection damagedLogs = new LogSelection(
+            logs.values(),
+            log -> !log.offline()
+                    && (!log.view().damage().isEmpty()
+                            || log.integrity().orElseThrow().needsRepair()));
     private final LogSelection flushedByTime = new LogSelection(
             logs.values(),
             log -> log instanceof SegmentedLog && log.options().flush().ms() < Long.MAX_VALUE);
@@ -200,7 +205,18 @@ public final class FileLogDirectory implements LogDirectory {
         LogLoader.Before before = new LogLoader.Before(
                 wasClean, recoveryPoint, startOffset, offsets.unbrokenFrom(name), offsets.abortedCount(name));
         LogLoader loader = loader(directory, wanted);
-        LogLoader.State state = loader.load(before);
+        LogLoader.State state;
+        try {
+            state = loader.load(before);
+        } catch (Damage e) {
+            LOG.atError()
+                    .addKeyValue("log", name)
+                    .addKeyValue("reason", e.getMessage())
+                    .log("Log is damaged");
+            new LogRescue(disk, directory, before, recoveryPoint).run();
+            loader = loader(directory, wanted);
+            state = loader.load(before);
+        }
         offsets.loaded(name, state.unbrokenFrom());
         UUID id = written.orElse(new UUID(0, 0));
         long cleanedTo = Math.min(offsets.cleanedTo(name), state.endOffset());
@@ -258,6 +274,7 @@ public final class FileLogDirectory implements LogDirectory {
     private void onChanged(PartitionLog log) {
         offlineLogs.onChanged(log);
         flushedByTime.onChanged(log);
+        damagedLogs.onChanged(log);
     }
 
     private LogLoader loader(Path directory, LogOptions wanted) {
@@ -290,7 +307,16 @@ public final class FileLogDirectory implements LogDirectory {
 
     @Override
     public boolean stoppedCleanly(LogName name) {
-        return clean && found.contains(name);
+        return clean
+                && found.contains(name)
+                && get(name)
+                        .map(PartitionLog::view)
+                        .filter(view -> view.intactEndOffset() < view.endOffset())
+                        .isEmpty();
+    }
+
+    List<PartitionLog> damagedLogs() {
+        return damagedLogs.logs();
     }
 
     /** How many logs there are, and are about to be. */
@@ -495,6 +521,14 @@ public final class FileLogDirectory implements LogDirectory {
         boolean open = old instanceof SegmentedLog;
         long point = open ? ((SegmentedLog) old).recoveryPoint() : offsets.recoveryPoint(name);
         long start = open ? ((SegmentedLog) old).recovery().startToWrite() : offsets.startOffset(name);
+        if (old instanceof SegmentedLog failed
+                && failed.fault().orElseThrow().isDamage()
+                && !failed.recovery().isCutting()) {
+            // No crash has torn this log, so everything up to its end was written.
+            LogLoader.Before before = new LogLoader.Before(false, point, start, offsets.unbrokenFrom(failed), 0);
+            failed.view().segments().all().forEach(failed.chain()::checkpoint);
+            new LogRescue(disk, directoryOf(name), before, failed.view().endOffset()).run();
+        }
         SegmentedLog log = load(name, false, point, start);
         long end = log.view().endOffset();
         boolean lost = open && end < old.view().endOffset();

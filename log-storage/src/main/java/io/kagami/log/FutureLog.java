@@ -82,6 +82,9 @@ final class FutureLog {
      * @throws IOException when the disk fails, or a batch is not what it was when it was written
      */
     void follow(SegmentedView log, Pace pace) throws IOException, Pace.Stopped {
+        if (log.damage().stream().anyMatch(DamagedRange::isPending)) {
+            throw new IOException("the log has damaged batches that must be repaired first");
+        }
         List<Segment> wanted = log.segments().all();
         Set<Segment> known = new HashSet<>(wanted);
         for (Copy copy : List.copyOf(copies)) {
@@ -119,6 +122,7 @@ final class FutureLog {
             }
             copy.segment.copyAbortedFrom(copy.source);
             if (sealed) {
+                copy.source.integrity().verifyHeaders();
                 copy.segment.seal();
                 copy.segment.force();
                 copy.whole = true;
@@ -157,6 +161,7 @@ final class FutureLog {
         }
         boolean more = end > 0 && BatchWalker.TORN.equals(fault);
         if (!more) {
+            copy.source.integrity().suspect(true);
             throw new IOException(
                     "batch at position " + (from + end) + " of " + copy.source.path() + " cannot be copied: " + fault);
         }

@@ -172,7 +172,9 @@ final class LogCleaning {
 
         @Override
         public boolean valid() {
-            return !log.offline() && recovery.cuts() == generation;
+            return !log.offline()
+                    && recovery.cuts() == generation
+                    && !log.integrity().orElseThrow().needsRepair();
         }
 
         @Override

@@ -71,6 +71,13 @@ public final class LogDirectories implements LogDirectory {
         this.moves = new LogMoves(this.disk, clock, this);
     }
 
+    /** The online logs with suspect segments or damaged ranges. While there are none, it does not visit the logs. */
+    public List<PartitionLog> damagedLogs() {
+        return open().stream()
+                .flatMap(directory -> directory.damagedLogs().stream())
+                .toList();
+    }
+
     /** Logs that go from one of the directories to another. */
     public LogMoves moves() {
         return moves;

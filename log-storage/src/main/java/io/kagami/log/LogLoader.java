@@ -21,9 +21,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.TreeSet;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * and give epochs and indexes. After an unclean stop that is always so, and the segments that reach above the recovery point, and
  * always the last one, are checked byte by byte and cut behind the last good batch, as Apache Kafka does. Producers come from the newest
  * snapshot below what is doubtful and the batches behind it, or from all batches when there is none. What is
- * damaged below the recovery point is {@link Damage}: nothing is cut then, and the log does not open.
+ * damaged below the recovery point is {@link Damage}: nothing is cut then, and the log opens only after a {@link LogRescue}.
  */
 final class LogLoader implements SegmentLoad.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(LogLoader.class);
@@ -45,7 +47,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private static final String FIRST_MISSING = "first-segment-missing";
 
     /** Less than the 2^31-1 that makes a jump necessary, since the batch behind it has a length. */
-    private static final long FAR = 1L << 30;
+    static final long FAR = 1L << 30;
 
     private final Disk disk;
     private final Path directory;
@@ -59,6 +61,7 @@ final class LogLoader implements SegmentLoad.Sink {
     private long removedEnd;
     private boolean createdSegment;
     private Optional<StartDigest> digest;
+    private List<DamagedRange> damage;
 
     /**
      * What is known before.
@@ -86,7 +89,8 @@ final class LogLoader implements SegmentLoad.Sink {
             ProducerTable producers,
             ProducerSnapshots snapshots,
             long removedEnd,
-            Optional<StartDigest> digest) {}
+            Optional<StartDigest> digest,
+            List<DamagedRange> damage) {}
 
     /** @param producerExpiryMs see {@link LogOptions} */
     LogLoader(Disk disk, Path directory, SegmentSettings settings, long producerExpiryMs, long nowMs) {
@@ -109,22 +113,37 @@ final class LogLoader implements SegmentLoad.Sink {
                 seen,
                 new ProducerSnapshots(disk, directory),
                 RemovalCheckpoint.ABSENT,
-                Optional.empty());
+                Optional.empty(),
+                List.of());
     }
 
     State load(Before before) throws IOException {
         List<Path> listing = new SwapRecovery(disk, directory).run();
         List<Long> bases = List.copyOf(segmentBases(listing));
-        refuseIfGone(bases, before);
-        tidy(bases, listing);
+        refuseIfGone(bases, listing, before);
+        removeOrphans(bases, listing, FileNames.INDEX, FileNames.TIME_INDEX);
+        removeLeftovers(listing);
         removedEnd = RemovalCheckpoint.read(disk, directory);
         digest = DigestCheckpoint.read(disk, directory);
+        damage = listing.contains(directory.resolve(FileNames.DAMAGE))
+                ? DamageCheckpoint.read(disk, directory)
+                : List.of();
         ProducerSnapshots snapshots = ProducerSnapshots.of(disk, directory, listing);
-        snapshots.removeStray(bases);
+
         unbrokenFrom = bases.isEmpty() ? 0 : bases.get(0);
         State trusted = before.clean() ? trust(bases, before, snapshots) : null;
         State state = trusted == null ? walk(bases, before, snapshots) : trusted;
         state.producers().expire(nowMs, producerExpiryMs);
+        try {
+            // Only now, because these files tell a rescue how the transactions of a missing segment ended.
+            snapshots.removeStray(bases);
+            removeOrphans(bases, listing, FileNames.TXN_INDEX, FileNames.CHECKSUM);
+        } catch (IOException e) {
+            for (Segment segment : state.segments().all()) {
+                segment.close();
+            }
+            throw e;
+        }
         return state;
     }
 
@@ -169,7 +188,8 @@ final class LogLoader implements SegmentLoad.Sink {
                     producers,
                     snapshots,
                     removedEnd,
-                    digest);
+                    digest,
+                    damage);
         } catch (IOException | RuntimeException e) {
             snapshots.discard();
             for (Segment segment : segments) {
@@ -224,7 +244,7 @@ final class LogLoader implements SegmentLoad.Sink {
                     .sum();
             boolean doubtful = segments.isEmpty()
                     || end < start
-                    || end < before.recoveryPoint()
+                    || (before.recoveryPoint() > 0 && end != before.recoveryPoint())
                     || (before.aborted() > 0 && before.aborted() != aborted);
             ProducerTable producers = doubtful ? null : resume(segments, end, snapshots);
             if (producers != null) {
@@ -232,7 +252,8 @@ final class LogLoader implements SegmentLoad.Sink {
                 EpochHistory known = readEpochs(start, end).orElse(EpochHistory.EMPTY);
                 boolean right = agree(known, list, start) && known.lastEpoch() >= epochs.lastEpoch();
                 state = right
-                        ? new State(list, unbrokenFrom, start, end, known, producers, snapshots, removedEnd, digest)
+                        ? new State(
+                                list, unbrokenFrom, start, end, known, producers, snapshots, removedEnd, digest, damage)
                         : null;
                 if (!right) {
                     producers.discard();
@@ -286,7 +307,7 @@ final class LogLoader implements SegmentLoad.Sink {
         return whole ? newest.table() : null;
     }
 
-    private static NavigableSet<Long> segmentBases(List<Path> listing) {
+    static NavigableSet<Long> segmentBases(List<Path> listing) {
         NavigableSet<Long> bases = new TreeSet<>();
         for (Path file : listing) {
             FileNames.baseOffset(file, FileNames.LOG).ifPresent(bases::add);
@@ -298,42 +319,63 @@ final class LogLoader implements SegmentLoad.Sink {
      * Whatever empties a log lowers its recovery point first (and its start with it), and a new segment is there before retention takes the
      * last old one; so files that are missing against this were taken by somebody else.
      */
-    private void refuseIfGone(List<Long> bases, Before before) throws IOException {
+    private void refuseIfGone(List<Long> bases, List<Path> listing, Before before) throws IOException {
         Path mark = directory.resolve(FIRST_MISSING);
         if (bases.isEmpty()) {
             refuseIfForced(0, before);
-        } else if (before.unbrokenFrom() >= 0
-                && bases.get(0) > before.unbrokenFrom()
-                && (before.clean() || disk.exists(mark))) {
-            Checkpoint.writeText(disk, mark, "offset " + before.unbrokenFrom() + "\n");
-            throw missing(before.unbrokenFrom(), bases.get(0));
+        } else {
+            OptionalLong missing = missingFirstSegment(directory, listing, bases.get(0), before);
+            if (missing.isPresent()) {
+                Checkpoint.writeText(disk, mark, "offset " + missing.getAsLong() + "\n");
+                throw missing(missing.getAsLong(), bases.get(0));
+            }
         }
         if (disk.exists(mark)) {
             disk.delete(mark);
         }
     }
 
+    /** After a crash, retention may have deleted the first segments, but it leaves no index behind without a {@code .log.deleted} file. */
+    static OptionalLong missingFirstSegment(Path directory, List<Path> listing, long firstBase, Before before) {
+        OptionalLong orphan = listing.stream()
+                .flatMapToLong(file -> FileNames.baseOffset(file, FileNames.INDEX).stream())
+                .filter(base -> base < firstBase && base >= before.unbrokenFrom() && firstBase > before.startOffset())
+                .filter(base -> !listing.contains(FileNames.of(directory, base, FileNames.LOG + FileNames.DELETED)))
+                .min();
+        boolean checkpointed =
+                before.clean() || (orphan.isEmpty() && listing.contains(directory.resolve(FIRST_MISSING)));
+        return checkpointed && before.unbrokenFrom() >= 0 && firstBase > before.unbrokenFrom()
+                ? OptionalLong.of(before.unbrokenFrom())
+                : orphan;
+    }
+
     private Damage missing(long from, long to) {
-        return new Damage("offsets " + from + " to " + (to - 1) + " are missing in " + directory
-                + ": segment files that were there are gone or cut. Restore them; or, to go on without, take the line of"
-                + " this log out of " + OffsetFiles.UNBROKEN_OFFSETS + " while the broker is stopped; or remove the"
-                + " partition directory and restart, to begin it anew (a mirror fills it again from its source)");
+        return new Damage("offsets " + from + " to " + (to - 1) + " are missing in " + directory);
     }
 
     /** Removes what a crash may leave half done. */
-    private void tidy(List<Long> bases, List<Path> listing) throws IOException {
+    private void removeLeftovers(List<Path> listing) throws IOException {
         for (Path file : listing) {
-            String name = file.getFileName().toString();
-            boolean leftover = LEFTOVERS.stream().anyMatch(name::endsWith);
-            for (String suffix : List.of(FileNames.INDEX, FileNames.TIME_INDEX, FileNames.TXN_INDEX)) {
-                var base = FileNames.baseOffset(file, suffix);
-                leftover |= base.isPresent() && !bases.contains(base.getAsLong());
-            }
-            if (leftover) {
-                LOG.atInfo().addKeyValue("file", file).log("Removing a file that an unfinished change left behind");
-                disk.delete(file);
+            if (LEFTOVERS.stream().anyMatch(file.getFileName().toString()::endsWith)) {
+                remove(file);
             }
         }
+    }
+
+    private void removeOrphans(List<Long> bases, List<Path> listing, String... suffixes) throws IOException {
+        for (Path file : listing) {
+            for (String suffix : suffixes) {
+                OptionalLong base = FileNames.baseOffset(file, suffix);
+                if (base.isPresent() && Collections.binarySearch(bases, base.getAsLong()) < 0) {
+                    remove(file);
+                }
+            }
+        }
+    }
+
+    private void remove(Path file) throws IOException {
+        LOG.atInfo().addKeyValue("file", file).log("Removing a file that an unfinished change left behind");
+        disk.delete(file);
     }
 
     private long loadAll(List<Long> bases, Before before, List<Segment> segments, ProducerSnapshots snapshots)
@@ -350,6 +392,9 @@ final class LogLoader implements SegmentLoad.Sink {
             Loaded loaded = load.load(bases.get(i), end, new Mode(suspect, suspect || last, suspect || last, forcedTo));
             segments.add(loaded.segment());
             end = loaded.endOffset();
+            if (!last && end > bases.get(i + 1)) {
+                throw new Damage(loaded.segment().path() + " overlaps the next segment");
+            }
             boolean gap = !last && !continues(loaded.segment(), end, bases.get(i + 1));
             boolean lost = suspect && gap;
             if (loaded.faultyBytes() > 0 || lost) {
@@ -394,11 +439,7 @@ final class LogLoader implements SegmentLoad.Sink {
     /** Bytes that are missing where they were known to be on disk are not a crash's doing. */
     private void refuseIfForced(long end, Before before) throws Damage {
         if (end < before.recoveryPoint()) {
-            throw new Damage("the log in " + directory + " ends at offset " + end
-                    + ", although everything below offset "
-                    + before.recoveryPoint() + " was once known to be on disk: batches or segment files are missing."
-                    + " Restore the files, or remove the partition directory and restart, to begin it anew (a mirror fills it again"
-                    + " from its source)");
+            throw missing(end, before.recoveryPoint());
         }
     }
 

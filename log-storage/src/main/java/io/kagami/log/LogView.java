@@ -32,7 +32,7 @@ public interface LogView {
      * {@code atLeastOne}, also while other slices hold all file descriptors.
      *
      * @throws IllegalArgumentException when offset is below start or above end
-     * @throws StorageFault when the disk fails
+     * @throws StorageFault when the disk fails, or the first batch is damaged; batches from before the last checkpoint are verified
      */
     Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne);
 
@@ -86,6 +86,32 @@ public interface LogView {
     /** The digest of the record before the log start offset, if one was {@linkplain PartitionLog#keepDigest kept}. */
     default Optional<StartDigest> startDigest() {
         return Optional.empty();
+    }
+
+    /** As {@link #read}, but it also verifies batches that were written since the last checkpoint. */
+    default Optional<LogSlice> readVerified(long offset, long upperOffset, int bytesMax, boolean atLeastOne) {
+        return read(offset, upperOffset, bytesMax, atLeastOne);
+    }
+
+    /** As {@link #readVerified}, for the repair of another replica. It returns the placeholders of pending ranges instead of failing. */
+    default Optional<LogSlice> readForRepair(long offset, long upperOffset, int bytesMax) {
+        return readVerified(offset, upperOffset, bytesMax, true);
+    }
+
+    /** The ranges that have placeholders, ascending. */
+    default List<DamagedRange> damage() {
+        return List.of();
+    }
+
+    /** The end offset without pending ranges at the end of the log, whose leader epochs may be unknown. */
+    default long intactEndOffset() {
+        long end = endOffset();
+        for (int i = damage().size() - 1;
+                i >= 0 && damage().get(i).isPending() && damage().get(i).endOffset() >= end;
+                i--) {
+            end = Math.max(startOffset(), damage().get(i).startOffset());
+        }
+        return end;
     }
 
     /** A timestamp in ms and an offset. */

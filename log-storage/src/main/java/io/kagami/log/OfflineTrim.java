@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
+import io.kagami.log.repair.Staging;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
 import io.kagami.log.segment.Segment;
@@ -95,6 +96,8 @@ public final class OfflineTrim implements AutoCloseable {
             disk.forceDirectory(directory);
             for (long base : baseOffsets(directory)) {
                 if (base < cut.toOffset()) {
+                    // An index without its segment would count as evidence of a loss.
+                    Segment.deleteDerivedFiles(disk, directory, base, "");
                     Segment.deleteFiles(disk, directory, base);
                     disk.forceDirectory(directory);
                 }
@@ -122,10 +125,11 @@ public final class OfflineTrim implements AutoCloseable {
                 .toList();
     }
 
-    /** None if a compaction is unfinished, because the next start would bring part of the deleted range back. */
+    /** None if a compaction or a repair is unfinished, because the next start would bring part of the deleted range back. */
     private List<Candidate> candidates(LogName log) throws IOException {
         Path directory = directoryOf(log);
-        if (disk.list(directory).stream().anyMatch(file -> file.toString().endsWith(FileNames.SWAP))) {
+        if (disk.list(directory).stream()
+                .anyMatch(file -> file.toString().endsWith(FileNames.SWAP) || file.endsWith(Staging.COMMITTED))) {
             return List.of();
         }
         List<Long> bases = baseOffsets(directory);

@@ -203,4 +203,9 @@ public interface PartitionLog {
     default DiskSpace space() {
         return DiskSpace.UNLIMITED;
     }
+
+    /** Empty for a log that could not be opened. Any thread. */
+    default Optional<LogIntegrity> integrity() {
+        return Optional.empty();
+    }
 }

@@ -7,10 +7,12 @@ import io.kagami.log.disk.Disk;
 import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -202,7 +204,7 @@ final class ProducerSnapshots {
                     ByteBuffer bytes = ByteBuffer.wrap(disk.readAll(file, BYTES_MAX));
                     ProducerSnapshot.Read read = ProducerSnapshot.read(bytes, offset, table);
                     return new Loaded(offset, read.table(), read.complete());
-                } catch (ProducerSnapshot.Unreadable e) {
+                } catch (ProducerSnapshot.Unreadable | NoSuchFileException e) {
                     table.discard();
                     LOG.atWarn()
                             .addKeyValue("file", file)
@@ -214,5 +216,41 @@ final class ProducerSnapshots {
             }
             return null;
         }
+    }
+
+    /** The transactions that were open at the offset, as in {@link ProducerTable#open}; empty without a snapshot there. */
+    Optional<Map<Long, Long>> openAt(long offset) throws IOException {
+        Loaded snapshot = load(offset);
+        if (snapshot == null) {
+            return Optional.empty();
+        }
+        snapshot.table().discard();
+        return snapshot.offset() == offset ? Optional.of(snapshot.table().open()) : Optional.empty();
+    }
+
+    /** Whether the files for the offsets in {@code [from, to)} match their checksums. */
+    boolean areIntact(long from, long to) throws IOException {
+        synchronized (filesLock) {
+            return unreadable(from, to).isEmpty();
+        }
+    }
+
+    void removeUnreadable(long from, long to) throws IOException {
+        synchronized (filesLock) {
+            remove(unreadable(from, to));
+        }
+    }
+
+    private List<Long> unreadable(long from, long to) throws IOException {
+        List<Long> offsets = new ArrayList<>();
+        for (long offset : files.subSet(from, to)) {
+            try {
+                ProducerSnapshot.verify(
+                        ByteBuffer.wrap(disk.readAll(FileNames.of(directory, offset, FileNames.SNAPSHOT), BYTES_MAX)));
+            } catch (ProducerSnapshot.Unreadable | NoSuchFileException e) {
+                offsets.add(offset);
+            }
+        }
+        return offsets;
     }
 }

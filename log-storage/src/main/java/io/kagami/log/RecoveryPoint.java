@@ -82,6 +82,22 @@ final class RecoveryPoint {
         written.lower(name, end, start);
     }
 
+    /** Whether a truncation has begun and not finished. */
+    boolean isCutting() {
+        synchronized (lock) {
+            return cutting;
+        }
+    }
+
+    /** Lowers the stored first dirty offset. The stored recovery point falls with it, until the next checkpoint. */
+    void lowerCleanedOffset(long offset) throws IOException {
+        synchronized (lock) {
+            int next = truncations + 1; // Ends a compaction that is under way.
+            truncations = next;
+        }
+        written.lower(name, offset, Long.MAX_VALUE);
+    }
+
     /** The view shows the cut: what is forced from now on counts again. */
     void cutIsVisible() {
         synchronized (lock) {

@@ -1,8 +1,10 @@
 package io.kagami.log;
 
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.HeaderDigest;
 import io.kagami.log.core.ScarceFiles;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.AbortedCursor;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
@@ -15,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -119,6 +122,11 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
 
     void roll(long baseOffset, long nowMs) throws IOException {
         active.seal();
+        rollUnsealed(baseOffset, nowMs);
+    }
+
+    /** Does not touch the files of the active segment, which may be damaged. */
+    void rollUnsealed(long baseOffset, long nowMs) throws IOException {
         // a small index would end the segment early
         SegmentSettings ample =
                 disk.crowding() < Disk.CROWDED ? settings : settings.withIndexBytes(LogOptions.DEFAULT.indexBytesMax());
@@ -173,6 +181,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
     private long cut(Segment old, long newEnd, int index, long nowMs) throws IOException {
         BatchScan found = old.find(newEnd, old.size(), BatchScan.threadWindow());
         int bytes = found == null ? old.size() : (int) found.position();
+        Optional<HeaderDigest> kept = old.integrity().digestBelow(bytes);
         AbortedCursor byMarker = new AbortedCursor(old);
         SegmentLoad load = new SegmentLoad(disk, directory, settings, batch -> byMarker.at(batch.lastOffset()), nowMs);
         SegmentLoad.Loaded loaded;
@@ -182,6 +191,10 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
             loaded = load.load(old.baseOffset(), 0, new SegmentLoad.Mode(false, false, true));
         } finally {
             old.release();
+        }
+        kept.ifPresent(loaded.segment().integrity()::inherit);
+        if (old.integrity().isSuspect()) {
+            loaded.segment().integrity().suspect(true);
         }
         use(segments.first(index).plus(loaded.segment()));
         old.close();
@@ -251,6 +264,52 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         use(SegmentList.of(all));
         old.forEach(segment -> removed.add(segment, disk, directory, nowMs, delayMs));
         return true;
+    }
+
+    /** Loads and flushes the files with these base offsets, and puts them in the place of adjacent detached segments. */
+    List<Segment> reload(List<Segment> old, List<Long> baseOffsets, long nowMs, SegmentLoad.Sink sink)
+            throws IOException {
+        int from = segments.floor(old.get(0).baseOffset());
+        SegmentSettings ample =
+                settings.withIndexBytes(Math.max(settings.indexBytesMax(), LogOptions.DEFAULT.indexBytesMax()));
+        SegmentLoad load = new SegmentLoad(disk, directory, ample, sink, nowMs);
+        List<Segment> loaded = new ArrayList<>();
+        try {
+            for (long base : baseOffsets) {
+                Segment segment = load.load(base, 0, new SegmentLoad.Mode(false, false, true))
+                        .segment();
+                loaded.add(segment);
+                if (base != active.baseOffset()) {
+                    segment.seal();
+                }
+                segment.force();
+                checkpoint(segment);
+            }
+        } catch (IOException | RuntimeException e) {
+            for (Segment segment : loaded) {
+                segment.close();
+            }
+            throw e;
+        }
+        List<Segment> all = new ArrayList<>(segments.first(from).all());
+        all.addAll(loaded);
+        all.addAll(segments.without(from + old.size()).all());
+        use(SegmentList.of(all));
+        directoryChanged = true;
+        old.forEach(segment -> removed.keepOpen(segment, nowMs));
+        return loaded;
+    }
+
+    /** Stores the segment's checksum. The log works without that file, so a failure only waits for the next checkpoint. Any thread. */
+    void checkpoint(Segment segment) {
+        try {
+            segment.integrity().checkpoint(disk);
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("segment", segment.path())
+                    .addKeyValue("reason", FileReason.of(e))
+                    .log("The checksum of a segment cannot be stored now");
+        }
     }
 
     void onDirectoryFlushed() {

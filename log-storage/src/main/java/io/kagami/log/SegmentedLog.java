@@ -20,6 +20,7 @@ import io.kagami.log.core.ProducerFault.Reason;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
@@ -55,6 +56,8 @@ final class SegmentedLog implements PartitionLog {
     private final LogCleaning cleaning;
     private final RemovalCheckpoint removals;
     private final DigestCheckpoint digests;
+    private final DamageCheckpoint damage;
+    private final LogIntegrity integrity;
     private final DiskSpace space;
     private volatile LogOptions options;
     private long startOffset;
@@ -92,6 +95,8 @@ final class SegmentedLog implements PartitionLog {
         this.cleaning = new LogCleaning(this, chain, recovery, cleanedTo);
         this.removals = new RemovalCheckpoint(disk, directory, state.removedEnd(), cleanedTo, state.endOffset());
         this.digests = new DigestCheckpoint(disk, directory, state.digest());
+        this.damage = new DamageCheckpoint(disk, directory, state.damage());
+        this.integrity = new LogIntegrity(this, state.damage().stream().anyMatch(DamagedRange::isPending));
         this.startOffset = state.startOffset();
         this.endOffset = state.endOffset();
         this.epochs = state.epochs();
@@ -158,10 +163,11 @@ final class SegmentedLog implements PartitionLog {
         chain.onDirectoryFlushed();
     }
 
-    /** Called before the log is used. The listener is told when the log has gone offline or has new options. */
+    /** Called before the log is used. The listener is told when the log has gone offline, may be damaged or has new options. */
     SegmentedLog attach(FlushLoop loop, Consumer<PartitionLog> listener) {
         onChanged = listener;
         flusher = loop;
+        integrity.noticeSuspects();
         return this;
     }
 
@@ -409,11 +415,11 @@ final class SegmentedLog implements PartitionLog {
             cleaning.lowerTo(endOffset); // below what was asked when that lay inside a batch
             snapshots.removeAbove(endOffset);
             if (!producers.unchangedBelow(newEnd)) {
-                producers.discard();
-                producers = ProducerRebuild.at(endOffset, snapshots, chain.list(), producers.maxProducerId());
+                rebuildProducers();
             }
             snapshots.take(endOffset, producers);
             removals.onTruncated(endOffset);
+            damage.onTruncated(endOffset);
         } catch (IOException | InternalError e) {
             throw goOffline("truncate", e);
         }
@@ -433,6 +439,7 @@ final class SegmentedLog implements PartitionLog {
     private void publishCut() {
         publish();
         recovery.cutIsVisible();
+        integrity.noticeSuspects();
     }
 
     @Override
@@ -448,6 +455,7 @@ final class SegmentedLog implements PartitionLog {
             cleaning.lowerTo(offset);
             chain.restartAt(offset, clock.millis());
             removals.onTruncated(0);
+            damage.onTruncated(0);
         } catch (IOException | InternalError e) {
             throw goOffline("restart", e);
         }
@@ -564,7 +572,7 @@ final class SegmentedLog implements PartitionLog {
 
     @Override
     public Optional<DirtyRange> dirty(long nowMs, long bound) {
-        return fence.fault() == null ? cleaning.dirty(nowMs, bound) : Optional.empty();
+        return fence.fault() == null && !integrity.needsRepair() ? cleaning.dirty(nowMs, bound) : Optional.empty();
     }
 
     @Override
@@ -577,7 +585,11 @@ final class SegmentedLog implements PartitionLog {
     public Cleaned compact(
             Compactor compactor, long nowMs, LongSupplier bound, LongSupplier removalBound, Executor writer)
             throws CleaningFailed, Pace.Stopped {
-        return cleaning.compact(compactor, nowMs, bound, removalBound, writer);
+        try {
+            return cleaning.compact(compactor, nowMs, bound, removalBound, writer);
+        } finally {
+            integrity.noticeSuspects();
+        }
     }
 
     RemovalCheckpoint removals() {
@@ -606,6 +618,71 @@ final class SegmentedLog implements PartitionLog {
         } catch (IOException | InternalError e) {
             throw goOffline("replace segments of", e);
         }
+    }
+
+    @Override
+    public Optional<LogIntegrity> integrity() {
+        return Optional.of(integrity);
+    }
+
+    SegmentChain chain() {
+        return chain;
+    }
+
+    ProducerSnapshots snapshots() {
+        return snapshots;
+    }
+
+    DamageCheckpoint damage() {
+        return damage;
+    }
+
+    long nowMs() {
+        return clock.millis();
+    }
+
+    void announce() {
+        onChanged.accept(this);
+    }
+
+    /** Runs a step of a repair. A failure takes the log offline, and recovery completes or undoes the step. */
+    void repair(DiskAction step) {
+        requireOnline();
+        try {
+            step.run();
+        } catch (IOException | InternalError e) {
+            throw goOffline("repair", e);
+        }
+        publish();
+    }
+
+    EpochHistory epochs() {
+        return epochs;
+    }
+
+    void epochs(EpochHistory repaired) {
+        epochs = repaired;
+    }
+
+    void rollForRepair() throws IOException {
+        if (chain.active().size() > 0) {
+            chain.rollUnsealed(endOffset, clock.millis());
+        }
+        snapshots.take(endOffset, producers);
+        snapshots.write();
+    }
+
+    void rebuildProducers() throws IOException {
+        producers.discard();
+        producers = ProducerRebuild.at(endOffset, snapshots, chain.list(), producers.maxProducerId());
+    }
+
+    /** The batches from the offset on are about to come from a log that is compacted more or less than this one. */
+    void onCompactedElsewhere(long offset, long removedEnd) throws IOException {
+        removals.reserve(Math.max(removedEnd, removals.current().endOffset()));
+        removals.onRemoved(removedEnd > offset ? removedEnd : 0);
+        cleaning.lowerTo(offset);
+        recovery.lowerCleanedOffset(offset);
     }
 
     /** End of the last compaction, -1 when there was none. Any thread. */
@@ -637,7 +714,12 @@ final class SegmentedLog implements PartitionLog {
 
     /** As {@link #forceSealed}, but includes an active segment that {@link Segment#needsFlush needs it}. */
     void forceForCheckpoint() {
-        force(view.segments().last().needsFlush());
+        view.segments().all().forEach(chain::checkpoint);
+        integrity.noticeSuspects();
+        // The flush of a damaged segment would take the log offline, and its repair flushes it anyway.
+        if (integrity.suspects().isEmpty()) {
+            force(view.segments().last().needsFlush());
+        }
     }
 
     @Override
@@ -705,6 +787,7 @@ final class SegmentedLog implements PartitionLog {
                     force();
                     LogLoader.writeEpochs(chain.disk(), chain.directory(), epochs);
                 }
+                chain.list().all().forEach(chain::checkpoint);
             } catch (IOException | InternalError | StorageFault e) {
                 LOG.atError().addKeyValue("log", name).setCause(e).log("Log could not be closed cleanly");
                 clean = false;
@@ -735,7 +818,8 @@ final class SegmentedLog implements PartitionLog {
                 producers,
                 copied,
                 removals.copied(),
-                digests.stored());
+                digests.stored(),
+                view.damage());
     }
 
     /** The log goes on in another directory, where all of it is on disk; the caller gives up the segments. Writer only. */
@@ -772,10 +856,12 @@ final class SegmentedLog implements PartitionLog {
                 chain.sizeInBytes(),
                 removals.current(),
                 cleaning.cleanedTo(),
-                digests.at(startOffset));
+                digests.at(startOffset),
+                damage.within(startOffset, endOffset),
+                integrity);
     }
 
-    private void requireOnline() {
+    void requireOnline() {
         fence.requireOpen();
     }
 

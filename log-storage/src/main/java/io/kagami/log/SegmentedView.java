@@ -8,8 +8,10 @@ import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.AbortedSearch;
 import io.kagami.log.segment.BatchScan;
+import io.kagami.log.segment.Damage;
 import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentGone;
+import io.kagami.log.segment.SegmentIntegrity;
 import io.kagami.log.segment.SegmentList;
 import io.kagami.log.segment.TimeMark;
 import java.io.IOException;
@@ -41,6 +43,8 @@ final class SegmentedView implements LogView {
     private final Removals removals;
     private final long compactedTo;
     private final Optional<StartDigest> startDigest;
+    private final List<DamagedRange> damage;
+    private final LogIntegrity integrity;
 
     SegmentedView(
             LogName name,
@@ -53,7 +57,9 @@ final class SegmentedView implements LogView {
             long sizeInBytes,
             Removals removals,
             long compactedTo,
-            Optional<StartDigest> startDigest) {
+            Optional<StartDigest> startDigest,
+            List<DamagedRange> damage,
+            LogIntegrity integrity) {
         this.name = name;
         this.segments = segments;
         this.lastSegmentBytes = segments.last().size();
@@ -67,6 +73,8 @@ final class SegmentedView implements LogView {
         this.removals = removals;
         this.compactedTo = compactedTo;
         this.startDigest = startDigest;
+        this.damage = damage;
+        this.integrity = integrity;
     }
 
     @Override
@@ -84,6 +92,27 @@ final class SegmentedView implements LogView {
         return removals;
     }
 
+    @Override
+    public List<DamagedRange> damage() {
+        return damage;
+    }
+
+    List<DamagedRange> damageIn(long fromOffset, long toOffset) {
+        return damage.isEmpty()
+                ? damage
+                : damage.stream()
+                        .filter(range -> range.overlaps(fromOffset, toOffset))
+                        .toList();
+    }
+
+    EpochHistory epochs() {
+        return epochs;
+    }
+
+    long endOffsetOf(int index) {
+        return index + 1 < segments.count() ? segments.get(index + 1).baseOffset() : endOffset;
+    }
+
     SegmentList segments() {
         return segments;
     }
@@ -97,6 +126,12 @@ final class SegmentedView implements LogView {
             long largestMs = (next == null ? lastSegmentTime : segment.latest()).timestampMs();
             if (largestMs < 0) { // v0 messages have no time: when the segment was last written to
                 largestMs = next == null ? segment.createdMs() : next.createdMs();
+            }
+            if (next != null
+                    && damageIn(segment.baseOffset(), next.baseOffset()).stream()
+                            .anyMatch(DamagedRange::isPending)) {
+                // The missing batches may be the newest, and a leader's retention deletes them on every replica.
+                largestMs = Math.max(largestMs, next.createdMs());
             }
             facts.add(new SegmentFacts(
                     segment.baseOffset(),
@@ -169,7 +204,7 @@ final class SegmentedView implements LogView {
             }
             return best;
         } catch (IOException | InternalError e) {
-            throw failed(e);
+            throw failed(segment, e);
         } finally {
             release(segment);
         }
@@ -177,6 +212,41 @@ final class SegmentedView implements LogView {
 
     @Override
     public Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne) {
+        return read(offset, belowDamage(offset, upperOffset), bytesMax, atLeastOne, false);
+    }
+
+    @Override
+    public Optional<LogSlice> readVerified(long offset, long upperOffset, int bytesMax, boolean atLeastOne) {
+        return read(offset, belowDamage(offset, upperOffset), bytesMax, atLeastOne, true);
+    }
+
+    @Override
+    public Optional<LogSlice> readForRepair(long offset, long upperOffset, int bytesMax) {
+        return read(offset, upperOffset, bytesMax, true, true);
+    }
+
+    /** Ends a read before the next pending range, because a client would skip its placeholders. */
+    private long belowDamage(long offset, long upperOffset) {
+        long upper = upperOffset;
+        for (int i = 0; i < damage.size(); i++) {
+            DamagedRange range = damage.get(i);
+            if (range.isPending() && range.endOffset() > offset && range.affectedOffset() < upper) {
+                upper = range.affectedOffset();
+                if (upper <= offset && offset < upperOffset) {
+                    throw awaitsRepair(range);
+                }
+            }
+        }
+        return upper;
+    }
+
+    private StorageFault awaitsRepair(DamagedRange range) {
+        String text = "offsets " + range.affectedOffset() + " to " + (range.endOffset() - 1) + " of " + name
+                + " are damaged and await a repair";
+        return new StorageFault(text, new Damage(text));
+    }
+
+    private Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne, boolean always) {
         if (offset < startOffset || offset > endOffset) {
             throw new IllegalArgumentException(
                     "offset " + offset + " of " + name + " is not in [" + startOffset + ", " + endOffset + "]");
@@ -194,13 +264,25 @@ final class SegmentedView implements LogView {
             try {
                 int limit = limit(i);
                 BatchScan found = segment.find(offset, limit, WINDOW.get());
-                if (found != null) {
-                    Optional<LogSlice> slice = cut(i, found, limit, upperOffset, bytesMax, atLeastOne);
-                    kept = slice.isPresent();
-                    return slice;
+                if (found == null) {
+                    verify(i, offset, Long.MAX_VALUE, limit, limit, always);
+                    continue;
                 }
+                long base = found.baseOffset();
+                int from = (int) found.position();
+                if (base >= upperOffset) {
+                    verify(i, offset, base, from, from + found.sizeInBytes(), always);
+                    return Optional.empty();
+                }
+                int bytes = sizeOfSlice(i, found, limit, upperOffset, bytesMax, atLeastOne);
+                if (bytes == 0) {
+                    return Optional.empty();
+                }
+                int to = verify(i, offset, base, from, from + bytes, always);
+                kept = true;
+                return Optional.of(new SegmentSlice(segment, from, to - from, base));
             } catch (IOException | InternalError e) {
-                throw failed(e);
+                throw failed(segment, e);
             } finally {
                 if (!kept) {
                     release(segment);
@@ -210,19 +292,30 @@ final class SegmentedView implements LogView {
         return Optional.empty();
     }
 
-    private Optional<LogSlice> cut(
-            int index, BatchScan found, int limit, long upperOffset, int bytesMax, boolean atLeastOne)
+    /** Returns the position up to which the batches may be served. Recent ones are in the page cache, and are verified only after a gap. */
+    private int verify(int index, long offset, long firstBatchOffset, int from, int to, boolean always)
+            throws IOException {
+        SegmentIntegrity segment = segments.get(index).integrity();
+        boolean afterGap = firstBatchOffset > offset;
+        if (!always && !afterGap && !segment.isCold(from)) {
+            return to;
+        }
+        int intact = segment.verify(
+                new SegmentIntegrity.Read(offset, from, to, afterGap, Math.max(to, limit(index)), endOffsetOf(index)),
+                epochs::epochAt);
+        if (segment.isSuspect()) {
+            integrity.onSuspect();
+        }
+        return intact;
+    }
+
+    private int sizeOfSlice(int index, BatchScan found, int limit, long upperOffset, int bytesMax, boolean atLeastOne)
             throws IOException {
         Segment segment = segments.get(index);
-        long base = found.baseOffset();
         int from = (int) found.position();
         int firstBytes = found.sizeInBytes();
-        if (base >= upperOffset) {
-            return Optional.empty();
-        }
         int bytes;
-        long segmentEnd = index + 1 < segments.count() ? segments.get(index + 1).baseOffset() : endOffset;
-        boolean allBelowUpper = segmentEnd <= upperOffset;
+        boolean allBelowUpper = endOffsetOf(index) <= upperOffset;
         if (allBelowUpper && limit - from <= bytesMax) {
             bytes = limit - from;
         } else if (firstBytes > bytesMax) {
@@ -231,13 +324,7 @@ final class SegmentedView implements LogView {
             long upper = allBelowUpper ? Long.MAX_VALUE : upperOffset;
             bytes = segment.endOfRange(from, upper, bytesMax, limit, WINDOW.get()) - from;
         }
-        if (bytes <= 0) {
-            if (!atLeastOne) {
-                return Optional.empty();
-            }
-            bytes = firstBytes;
-        }
-        return Optional.of(new SegmentSlice(segment, from, bytes, base));
+        return bytes > 0 ? bytes : atLeastOne ? firstBytes : 0;
     }
 
     @Override
@@ -251,7 +338,7 @@ final class SegmentedView implements LogView {
         try {
             return Math.max(startOffset, segment.endBelow(offset, limit(index), WINDOW.get()));
         } catch (IOException | InternalError e) {
-            throw failed(e);
+            throw failed(segment, e);
         } finally {
             release(segment);
         }
@@ -270,19 +357,32 @@ final class SegmentedView implements LogView {
             try {
                 BatchScan found = segment.findTime(timestampMs, startOffset, limit(i), WINDOW.get());
                 if (found != null) {
+                    long base = found.baseOffset();
+                    int from = (int) found.position();
+                    refuseAfterDamage(base);
+                    int to = verify(i, base, base, from, from + found.sizeInBytes(), false);
                     kept = true;
-                    return Optional.of(
-                            new SegmentSlice(segment, found.position(), found.sizeInBytes(), found.baseOffset()));
+                    return Optional.of(new SegmentSlice(segment, from, to - from, base));
                 }
             } catch (IOException | InternalError e) {
-                throw failed(e);
+                throw failed(segment, e);
             } finally {
                 if (!kept) {
                     release(segment);
                 }
             }
         }
+        refuseAfterDamage(endOffset);
         return Optional.empty();
+    }
+
+    /** If a search by time ends right after a pending range, the result may lie within it. */
+    private void refuseAfterDamage(long offset) {
+        for (DamagedRange range : damageIn(offset - 1, offset)) {
+            if (range.isPending()) {
+                throw awaitsRepair(range);
+            }
+        }
     }
 
     @Override
@@ -312,13 +412,11 @@ final class SegmentedView implements LogView {
             return List.of();
         }
         int from = (int) slice.position();
+        Segment segment = ((SegmentSlice) slice).segment();
         try {
-            Segment segment = ((SegmentSlice) slice).segment();
             return abortedIn(fromOffset, segment.endOffsetOf(from, from + slice.sizeInBytes(), WINDOW.get()));
-        } catch (SegmentGone e) {
-            throw new StaleViewException(name, e);
         } catch (IOException | InternalError e) {
-            throw failed(e);
+            throw failed(segment, e);
         }
     }
 
@@ -357,7 +455,7 @@ final class SegmentedView implements LogView {
                 throw new StaleViewException(name, segment.baseOffset());
             }
         } catch (IOException e) {
-            throw failed(e);
+            throw failed(segment, e);
         }
     }
 
@@ -369,7 +467,13 @@ final class SegmentedView implements LogView {
         }
     }
 
+    private RuntimeException failed(Segment segment, Throwable e) {
+        segment.integrity().onFailure(e);
+        return e instanceof SegmentGone gone ? new StaleViewException(name, gone) : failed(e);
+    }
+
     private StorageFault failed(Throwable e) {
+        integrity.onSuspect();
         return new StorageFault("cannot read log " + name + ": " + FileReason.of(e), e);
     }
 

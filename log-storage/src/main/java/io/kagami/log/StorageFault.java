@@ -12,6 +12,10 @@ public class StorageFault extends RuntimeException {
 
     /** Whether the disk works, but what it has is no batch any more. */
     public boolean isDamage() {
-        return getCause() instanceof Damage;
+        Throwable cause = getCause();
+        while (cause != null && !(cause instanceof Damage)) {
+            cause = cause.getCause();
+        }
+        return cause != null;
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
+import io.kagami.log.repair.Staging;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
 import io.kagami.log.segment.Segment;
@@ -31,7 +32,7 @@ final class SwapRecovery {
     /** Afterwards the directory has neither {@code .cleaned} nor {@code .swap} files that matter; others are leftovers. Returns its files. */
     List<Path> run() throws IOException {
         List<Path> listing = disk.list(directory);
-        boolean changed = false;
+        boolean changed = Staging.recover(disk, directory, listing);
         for (Path file : listing) {
             OptionalLong base = FileNames.baseOffset(file, FileNames.LOG + FileNames.SWAP);
             if (base.isPresent()) {
@@ -65,6 +66,7 @@ final class SwapRecovery {
                 .addKeyValue("file", swap)
                 .addKeyValue("endOffset", end)
                 .log("Finishing the replacement of segments that a crash interrupted");
+        disk.delete(FileNames.of(directory, base, FileNames.CHECKSUM));
         Segment.rename(disk, directory, base, FileNames.SWAP, "", true);
         disk.forceDirectory(directory);
     }

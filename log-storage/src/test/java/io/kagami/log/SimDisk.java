@@ -198,6 +198,11 @@ final class SimDisk implements Disk {
     }
 
     @Override
+    public DiskFile openReadOnly(Path file, boolean uncached) throws IOException {
+        return real.openReadOnly(file, uncached);
+    }
+
+    @Override
     public Mapping map(Path file, long bytes, boolean writable) throws IOException {
         return real.map(file, bytes, writable);
     }

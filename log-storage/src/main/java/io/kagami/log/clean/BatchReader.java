@@ -51,7 +51,7 @@ final class BatchReader {
         }
         int bytes = BatchHeader.sizeInBytes(buffer, at);
         if (bytes > batchBytesMax) {
-            throw failed("it has " + bytes + " bytes, more than the " + batchBytesMax + " that compaction takes");
+            throw failed("it has " + bytes + " bytes, more than the " + batchBytesMax + " that compaction takes", null);
         }
         if (bytes > limit - position()) {
             throw failed("it is torn");
@@ -81,6 +81,7 @@ final class BatchReader {
         while (buffer.position() < bytes) {
             int read = segment.read(buffer, filePosition);
             if (read <= 0) {
+                segment.integrity().suspect(true);
                 throw new IOException(segment.path() + " ends at " + filePosition + " instead of " + limit);
             }
             filePosition += read;
@@ -91,6 +92,7 @@ final class BatchReader {
     }
 
     CleaningFailed failed(String why) {
+        segment.integrity().suspect(true);
         return failed(why, null);
     }
 

@@ -131,6 +131,9 @@ public final class Compactor {
         /** Finds out, by headers, how far what lies below the bound is settled by what lies below the bound. */
         private void look() throws IOException {
             to = round.dirty().uncleanableOffset();
+            for (int i = 0; i < round.facts().size() && round.facts().get(i).baseOffset() < to; i++) {
+                round.sealed().get(i).integrity().verifyHeaders();
+            }
             BelowBound below = new BelowBound();
             look(below::onTransaction); // also when no producer is known: the reset that made the log forget them
             // may be cut

@@ -90,6 +90,11 @@ public final class BatchHeader {
         return new BatchChecksums(buf).isValid(at);
     }
 
+    /** The stored checksum. */
+    public static int crc(ByteBuffer buf, int at) {
+        return buf.getInt(at + (magic(buf, at) >= 2 ? 17 : 12));
+    }
+
     public static short attributes(ByteBuffer buf, int at) {
         return magic(buf, at) >= 2 ? buf.getShort(at + 21) : buf.get(at + 17);
     }

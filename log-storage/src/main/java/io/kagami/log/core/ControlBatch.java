@@ -74,7 +74,7 @@ public final class ControlBatch {
         return (byte) (small << 1);
     }
 
-    private static void seal(ByteBuffer buf, int at) {
+    static void seal(ByteBuffer buf, int at) {
         CRC32C crc = new CRC32C();
         crc.update(buf.slice(at + 21, buf.position() - at - 21));
         buf.putInt(at + 17, (int) crc.getValue());

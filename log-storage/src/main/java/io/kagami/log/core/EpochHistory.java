@@ -46,6 +46,18 @@ public final class EpochHistory {
         return new EpochHistory(newEpochs, newStarts);
     }
 
+    /** The history with a batch in the middle of the log, whose epoch it may have lacked or have begun too late. */
+    public EpochHistory insert(int epoch, long offset) {
+        if (epoch <= epochAt(offset)) {
+            return this;
+        }
+        EpochHistory history = assign(epoch, offset);
+        for (int i = floor(offset) + 1; i < epochs.length; i++) {
+            history = epochs[i] > epoch ? history.assign(epochs[i], starts[i]) : history;
+        }
+        return history;
+    }
+
     /** Forgets epochs that begin at or above the end offset. */
     public EpochHistory truncateFromEnd(long endOffset) {
         int keep = epochs.length;

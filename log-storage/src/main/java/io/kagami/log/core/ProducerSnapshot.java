@@ -103,6 +103,11 @@ public final class ProducerSnapshot {
         return new Read(table, complete);
     }
 
+    /** Checks the version, the checksum and the size, without reading the producers. */
+    public static void verify(ByteBuffer in) throws Unreadable {
+        checkedCount(in);
+    }
+
     private static int checkedCount(ByteBuffer in) throws Unreadable {
         if (in.limit() < BODY_AT + 4) {
             throw new Unreadable("it has only " + in.limit() + " bytes");

@@ -56,6 +56,18 @@ final class DirectWrites {
         }
     }
 
+    /** Opens the file for direct reads, or for ordinary ones where those are not supported. */
+    FileChannel openForReads(Path file) throws IOException {
+        if (supported) {
+            try {
+                return FileChannel.open(file, StandardOpenOption.READ, DirectIo.option());
+            } catch (IOException | UnsupportedOperationException e) {
+                LOG.debug("{} cannot be opened for direct I/O", file, e);
+            }
+        }
+        return FileChannel.open(file, StandardOpenOption.READ);
+    }
+
     /** As {@link DiskFile#write}, at the end of the file. */
     void append(DiskFile file, ByteBuffer source, long position) throws IOException {
         int bytes = source.remaining();

@@ -1,5 +1,6 @@
 package io.kagami.log.disk;
 
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -8,6 +9,13 @@ import java.util.List;
 public interface Disk {
     /** Opens for reading and writing; an absent file is created. */
     DiskFile open(Path file) throws IOException;
+
+    /**
+     * Opens a file that must exist.
+     *
+     * @param uncached lets reads bypass the page cache; their buffers, positions and sizes must be aligned to 4 KiB
+     */
+    DiskFile openReadOnly(Path file, boolean uncached) throws IOException;
 
     /** Maps the first bytes of a file that exists; a shorter file is extended with a hole. The mapping keeps no descriptor. */
     Mapping map(Path file, long bytes, boolean writable) throws IOException;
@@ -24,7 +32,7 @@ public interface Disk {
     default void requireSize(Path file, long bytesMin) throws IOException {
         long bytes = size(file);
         if (bytes < bytesMin) {
-            throw new IOException(file + " has only " + bytes + " of the " + bytesMin + " bytes that were written");
+            throw new EOFException(file + " has only " + bytes + " of the " + bytesMin + " bytes that were written");
         }
     }
 

@@ -21,6 +21,16 @@ public interface DiskFile extends Closeable {
         return channel().read(target, position);
     }
 
+    /** Returns a new buffer, with fewer bytes if the file ends. */
+    default ByteBuffer readUpTo(int bytes, long position) throws IOException {
+        ByteBuffer target = ByteBuffer.allocate(bytes);
+        int read = 1;
+        while (read > 0 && target.hasRemaining()) {
+            read = read(target, position + target.position());
+        }
+        return target.flip();
+    }
+
     /** Writes all bytes between position and limit at a byte position of the file, or throws. */
     void write(ByteBuffer source, long position) throws IOException;
 

@@ -116,6 +116,15 @@ public final class FileDisk implements Disk {
     }
 
     @Override
+    public DiskFile openReadOnly(Path file, boolean uncached) throws IOException {
+        FileChannel channel = uncached
+                ? directWrites(file.getParent().getParent()).openForReads(file)
+                : FileChannel.open(file, StandardOpenOption.READ);
+        budget.openFiles.incrementAndGet();
+        return new OpenFile(file, channel, this);
+    }
+
+    @Override
     public Mapping map(Path file, long bytes, boolean writable) throws IOException {
         return new FileMapping(file, bytes, writable);
     }

@@ -29,6 +29,11 @@ public final class WatchedDisk implements Disk {
     }
 
     @Override
+    public DiskFile openReadOnly(Path file, boolean uncached) throws IOException {
+        return new WatchedFile(watch.call("open", file, () -> disk.openReadOnly(file, uncached)));
+    }
+
+    @Override
     public Mapping map(Path file, long bytes, boolean writable) throws IOException {
         return watch.call("mmap", file, () -> disk.map(file, bytes, writable));
     }

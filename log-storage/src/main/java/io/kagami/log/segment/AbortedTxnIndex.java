@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.zip.CRC32C;
 
 /**
@@ -62,6 +63,15 @@ public final class AbortedTxnIndex implements Closeable {
             }
         }
         return index;
+    }
+
+    /** Reads the file of a segment that may not be loadable. A missing file has no entries. */
+    public static void forEach(Disk disk, Path path, Consumer<Aborted> action) throws IOException {
+        try (AbortedTxnIndex index = open(disk, path)) {
+            for (int i = 0; i < index.blocks.count(); i++) {
+                index.read(index.blocks.get(i), 0, Long.MAX_VALUE).forEach(action);
+            }
+        }
     }
 
     private void load() throws IOException {

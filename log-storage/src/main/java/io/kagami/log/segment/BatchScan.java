@@ -66,6 +66,14 @@ public final class BatchScan {
     /** Positional reads of a file. */
     public interface Source {
         int read(ByteBuffer target, long position) throws IOException;
+
+        /** Reads into a buffer whose position is 0, until it is full or the file ends. */
+        default void fill(ByteBuffer target, long position) throws IOException {
+            int read = 1;
+            while (read > 0 && target.hasRemaining()) {
+                read = read(target, position + target.position());
+            }
+        }
     }
 
     /** Moves to the next whole batch; false at the end, at a torn batch and at a {@link #fault()}. */
@@ -155,10 +163,14 @@ public final class BatchScan {
     public boolean crcValid() throws IOException {
         boolean v2 = BatchHeader.magic(window, at) >= 2;
         Checksum crc = v2 ? new CRC32C() : new CRC32();
-        int expected = window.getInt(at + (v2 ? 17 : 12));
+        int expected = BatchHeader.crc(window, at);
         ByteBuffer crcChunk = CRC_CHUNK.get();
         long from = position + (v2 ? 21 : 16);
         long end = position + size;
+        int buffered = (int) (Math.min(end, windowStart + windowBytes) - windowStart);
+        crc.update(window.limit(buffered).position((int) (from - windowStart)));
+        window.clear();
+        from = windowStart + buffered;
         while (from < end) {
             crcChunk.clear().limit((int) Math.min(CRC_CHUNK_BYTES, end - from));
             int read = source.read(crcChunk, from);

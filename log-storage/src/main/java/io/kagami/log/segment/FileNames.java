@@ -9,6 +9,9 @@ public final class FileNames {
     public static final String INDEX = ".index";
     public static final String TIME_INDEX = ".timeindex";
     public static final String TXN_INDEX = ".txnindex";
+    public static final String CHECKSUM = ".checksum";
+    public static final String DAMAGED = ".damaged";
+    public static final String DAMAGE = "damage-checkpoint";
     public static final String SNAPSHOT = ".snapshot";
     public static final String EPOCHS = "leader-epoch-checkpoint";
     public static final String REMOVALS = "removed-offset-checkpoint";

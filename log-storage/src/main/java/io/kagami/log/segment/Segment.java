@@ -3,6 +3,7 @@ package io.kagami.log.segment;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.index.OffsetIndex;
@@ -22,7 +23,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class Segment {
     private static final Logger LOG = LoggerFactory.getLogger(Segment.class);
-    private static final List<String> INDEXES = List.of(FileNames.INDEX, FileNames.TIME_INDEX, FileNames.TXN_INDEX);
+    private static final List<String> DERIVED =
+            List.of(FileNames.CHECKSUM, FileNames.INDEX, FileNames.TIME_INDEX, FileNames.TXN_INDEX);
 
     private final Disk disk;
     private volatile Path directory;
@@ -33,6 +35,7 @@ public final class Segment {
     private final AbortedTxnIndex aborted;
     private final SegmentSettings settings;
     private final long createdMs;
+    private final SegmentIntegrity integrity = new SegmentIntegrity(this);
     private volatile int size;
     private volatile TimeMark latest = TimeMark.NONE;
     private long latestMs = -1;
@@ -136,7 +139,12 @@ public final class Segment {
     /** The same with something behind the names of its files. */
     public static void deleteFiles(Disk disk, Path directory, long baseOffset, String suffix) throws IOException {
         disk.delete(FileNames.of(directory, baseOffset, FileNames.LOG + suffix));
-        for (String index : INDEXES) {
+        deleteDerivedFiles(disk, directory, baseOffset, suffix);
+    }
+
+    public static void deleteDerivedFiles(Disk disk, Path directory, long baseOffset, String suffix)
+            throws IOException {
+        for (String index : DERIVED) {
             disk.delete(FileNames.of(directory, baseOffset, index + suffix));
         }
     }
@@ -153,7 +161,7 @@ public final class Segment {
         if (!logLast) {
             renameFile(disk, directory, baseOffset, FileNames.LOG, fromSuffix, toSuffix);
         }
-        for (String index : INDEXES) {
+        for (String index : DERIVED) {
             renameFile(disk, directory, baseOffset, index, fromSuffix, toSuffix);
         }
         if (logLast) {
@@ -174,6 +182,19 @@ public final class Segment {
         disk.delete(FileNames.of(directory, baseOffset, FileNames.TIME_INDEX));
     }
 
+    public static void deleteAllIndexes(Disk disk, Path directory, long baseOffset) throws IOException {
+        deleteIndexes(disk, directory, baseOffset);
+        disk.delete(FileNames.of(directory, baseOffset, FileNames.TXN_INDEX));
+    }
+
+    public SegmentIntegrity integrity() {
+        return integrity;
+    }
+
+    void ifAttached(DiskAction action) throws IOException {
+        files.ifAttached(action);
+    }
+
     public long baseOffset() {
         return baseOffset;
     }
@@ -190,7 +211,12 @@ public final class Segment {
 
     /** A positional read under a lease of its own. */
     public int read(ByteBuffer target, long position) throws IOException {
-        return files.read(target, position);
+        try {
+            return files.read(target, position);
+        } catch (IOException e) {
+            integrity.onFailure(e);
+            throw e;
+        }
     }
 
     public Path path() {
@@ -297,6 +323,7 @@ public final class Segment {
     /** Indexes one written batch; batches come in order of position. */
     public void learn(ByteBuffer buf, int at, int position) throws IOException {
         int bytes = BatchHeader.sizeInBytes(buf, at);
+        integrity.add(buf, at, position);
         note(
                 BatchHeader.baseOffset(buf, at),
                 BatchHeader.lastOffset(buf, at),
@@ -363,11 +390,16 @@ public final class Segment {
 
     /** {@link AbortedTxnIndex#read} under a lease of its own. */
     List<Aborted> readAborted(AbortedBlocks.Block block, long fromOffset, long toOffset) throws IOException {
-        files.requireLease();
         try {
-            return aborted.read(block, fromOffset, toOffset);
-        } finally {
-            release();
+            files.requireLease();
+            try {
+                return aborted.read(block, fromOffset, toOffset);
+            } finally {
+                release();
+            }
+        } catch (IOException e) {
+            integrity.onFailure(e);
+            throw e;
         }
     }
 
@@ -391,6 +423,7 @@ public final class Segment {
         if (latestMs != latest.timestampMs()) {
             latest = new TimeMark(latestMs, latestBase, latestLast);
         }
+        integrity.publish();
         size = newSize;
     }
 
@@ -425,6 +458,7 @@ public final class Segment {
                 files.force();
             }
             files.detached(true);
+            SegmentChecksum.delete(disk, directory, baseOffset);
             aborted.supersede();
             size = bytes;
             log().truncate(bytes);
@@ -462,9 +496,14 @@ public final class Segment {
         return null;
     }
 
+    /** Stands before an indexed batch that lies wholly below the offset, or at the start. Needs a lease. */
+    BatchScan scanBelow(long offset, int limit, ByteBuffer window) throws IOException {
+        return scanFrom(offsets.entryAtOrBelow(offset - 1), 0, limit, window);
+    }
+
     /** Behind the last batch that lies wholly below the offset; the base offset when there is none. */
     public long endBelow(long offset, int limit, ByteBuffer window) throws IOException {
-        BatchScan scan = scanFrom(offsets.entryAtOrBelow(offset - 1), 0, limit, window);
+        BatchScan scan = scanBelow(offset, limit, window);
         long end = baseOffset;
         while (scan.next()) {
             if (scan.lastOffset() >= offset) {
@@ -491,11 +530,7 @@ public final class Segment {
                 return scan;
             }
             if (limit <= size) { // else it was cut meanwhile
-                LOG.atWarn()
-                        .addKeyValue("segment", path())
-                        .addKeyValue("entry", entry)
-                        .log("Index entry does not fit the segment; looking from further down. To have the index"
-                                + " rebuilt, remove its file while the broker is stopped");
+                integrity.suspect(true);
             }
         }
         return new BatchScan(files::read, fallback, limit, window);

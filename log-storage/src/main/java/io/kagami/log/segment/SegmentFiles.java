@@ -8,8 +8,10 @@ import io.kagami.log.disk.FileReason;
 import io.kagami.log.index.OffsetIndex;
 import io.kagami.log.index.TimeIndex;
 import java.io.Closeable;
+import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.atomic.AtomicInteger;
 
@@ -139,6 +141,9 @@ final class SegmentFiles implements FileCache.Entry {
         } catch (IOException | RuntimeException e) {
             closeAll(e, offsets, times, log);
             log = null;
+            if (e instanceof NoSuchFileException || e instanceof EOFException) {
+                throw new Damage("a file of " + path + " is missing or short: " + e.getMessage());
+            }
             throw e;
         }
         used = true;
@@ -226,7 +231,7 @@ final class SegmentFiles implements FileCache.Entry {
         }
         // The writer may have flushed and truncated the file meanwhile.
         if (scan.position() < bytesAtEviction && wasEvictedUnflushed()) {
-            throw new IOException("the disk has lost the batch that was written at position " + scan.position());
+            throw new Damage("the disk has lost the batch that was written at position " + scan.position());
         }
     }
 
@@ -248,6 +253,13 @@ final class SegmentFiles implements FileCache.Entry {
             } catch (IOException e) {
                 evictionFailure = e; // Network file systems report write errors on close. The next flush fails with it.
             }
+        }
+    }
+
+    /** Runs the action while the names are certain to be this segment's. */
+    synchronized void ifAttached(DiskAction action) throws IOException {
+        if (!detached) {
+            action.run();
         }
     }
 

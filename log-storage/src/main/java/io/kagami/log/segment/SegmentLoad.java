@@ -59,16 +59,18 @@ public final class SegmentLoad {
 
     /** @param nextOffset least offset the first batch may have */
     public Loaded load(long baseOffset, long nextOffset, Mode mode) throws IOException {
+        ChecksumRecovery checksum = new ChecksumRecovery(disk, directory, baseOffset);
         Segment segment = Segment.open(disk, directory, baseOffset, settings, mode.growing(), nowMs);
         try (AbortedRecovery aborted = new AbortedRecovery(disk, directory, segment)) {
             IndexCheck check = new IndexCheck(segment);
-            Loaded scanned = scan(segment, Math.max(baseOffset, nextOffset), mode, check, aborted);
+            Loaded scanned = scan(segment, Math.max(baseOffset, nextOffset), mode, check, aborted, checksum);
             if (!check.fits()) {
                 Segment stale = segment;
                 segment = null; // The rebuild releases it, also if it fails.
                 segment = rebuildIndexes(stale, stale.size(), mode);
             }
             aborted.applyTo(segment.aborted());
+            checksum.applyTo(segment.integrity());
             return new Loaded(segment, scanned.endOffset(), scanned.faultyBytes(), scanned.fault());
         } catch (IOException | RuntimeException e) {
             if (segment != null) {
@@ -82,20 +84,36 @@ public final class SegmentLoad {
         }
     }
 
-    private Loaded scan(Segment segment, long nextOffset, Mode mode, IndexCheck check, AbortedRecovery aborted)
+    private Loaded scan(
+            Segment segment,
+            long nextOffset,
+            Mode mode,
+            IndexCheck check,
+            AbortedRecovery aborted,
+            ChecksumRecovery checksum)
             throws IOException {
         long fileBytes = segment.log().size();
         BatchScan scan =
                 new BatchScan(segment.log()::read, 0, Math.min(fileBytes, Integer.MAX_VALUE), BatchScan.threadWindow());
         long end = nextOffset;
         int flushed = 0;
+        long gap = 0;
+        AbortedCursor verified = checksum.coversAborts() ? new AbortedCursor(segment) : null;
         String fault = null;
         while (scan.next()) {
             fault = fault(segment, scan, end, mode);
+            if (fault != null && scan.baseOffset() < end && scan.baseOffset() >= end - gap) {
+                throw new Damage(segment.path() + " is damaged at or before the " + fault);
+            }
             if (fault != null) {
                 break;
             }
+            gap = scan.baseOffset() - end;
+            checksum.onBatch(scan);
             Aborted ended = sink.onBatch(scan);
+            // An entry with a checksum is better evidence than batches whose CRCs were not read.
+            Aborted indexed = verified == null || !checksum.covers(scan) ? null : verified.at(scan.lastOffset());
+            ended = indexed == null ? ended : indexed;
             if (ended != null) {
                 aborted.onAborted(ended);
             }
@@ -107,16 +125,12 @@ public final class SegmentLoad {
         }
         fault = fault == null ? scan.fault() : fault;
         int valid = Math.toIntExact(scan.position());
+        if (valid < fileBytes && (!mode.cut() || end < mode.forcedTo())) {
+            throw new Damage(segment.path() + " is damaged at position " + valid + ", offset " + end + ": "
+                    + (fault == null ? "torn batch" : fault));
+        }
+        checksum.compare(segment, mode.checkCrc() && end >= mode.forcedTo());
         if (valid < fileBytes) {
-            if (!mode.cut() || end < mode.forcedTo()) {
-                throw new Damage(
-                        segment.path() + " is damaged at position " + valid + ", offset " + end + ": "
-                                + (fault == null ? "torn batch" : fault) + ". This and what follows, "
-                                + (fileBytes - valid)
-                                + " of " + fileBytes
-                                + " bytes, was once known to be on disk; restore the file, or remove the"
-                                + " partition directory and restart, to begin it anew (a mirror fills it again from its source)");
-            }
             segment.log().truncate(valid);
             segment.log().force(); // or another power cut could bring the bytes back, behind batches appended meanwhile
         }

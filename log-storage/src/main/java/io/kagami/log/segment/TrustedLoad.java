@@ -7,6 +7,7 @@ import io.kagami.log.index.TimeIndex;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /**
  * Opens a segment that was closed well without walking all its batches: the first header, those from the last index entry on and the
@@ -55,7 +56,11 @@ public final class TrustedLoad {
         OffsetIndex offsets = segment.offsets();
         TimeIndex times = segment.times();
         long bytes = segment.log().size();
-        if (bytes > Integer.MAX_VALUE || !segment.aborted().isWhole()) {
+        Optional<SegmentChecksum> stored = SegmentChecksum.read(disk, directory, segment.baseOffset());
+        boolean changed = stored.isPresent()
+                && (stored.get().digest().bytes() != bytes
+                        || !stored.get().aborts().equals(segment.integrity().aborts()));
+        if (changed || bytes > Integer.MAX_VALUE || !segment.aborted().isWhole()) {
             return null;
         }
         if (bytes == 0) {
@@ -92,6 +97,7 @@ public final class TrustedLoad {
             return null;
         }
         segment.restore(firstMs, latest, (int) (bytes - from), (int) bytes);
+        segment.integrity().onLoaded(stored.map(SegmentChecksum::digest).orElse(null), stored);
         return new Loaded(segment, end, lastBatch, epoch);
     }
 

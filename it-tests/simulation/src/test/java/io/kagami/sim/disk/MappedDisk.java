@@ -23,6 +23,11 @@ record MappedDisk(SimProvider provider, Disk real) implements Disk {
     }
 
     @Override
+    public DiskFile openReadOnly(Path file, boolean uncached) throws IOException {
+        return real.openReadOnly(file, false);
+    }
+
+    @Override
     public Mapping map(Path file, long bytes, boolean writable) throws IOException {
         SimChannel channel = provider.newFileChannel(
                 file, writable ? Set.of(StandardOpenOption.WRITE) : Set.of(StandardOpenOption.READ));

@@ -1,0 +1,148 @@
+package io.kagami.log;
+
+import io.kagami.log.DamagedRange.State;
+import io.kagami.log.disk.Checkpoint;
+import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskFile;
+import io.kagami.log.repair.Survey;
+import io.kagami.log.segment.BatchScan;
+import io.kagami.log.segment.FileNames;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.zip.CRC32C;
+
+/**
+ * Keeps one log's damaged ranges, and their original bytes, in its directory. A range is stored before its placeholders enter the log, and
+ * removed after they have left it. Writer only, except for {@link #keepBytes}.
+ */
+final class DamageCheckpoint {
+    private static final Pattern ENTRY =
+            Pattern.compile("([0-9]{1,18}) ([0-9]{1,18}) ([0-9]{1,18}) (PENDING|LOST|RECORDED) [0-9a-f]+");
+
+    private final Disk disk;
+    private final Path directory;
+    private List<DamagedRange> ranges;
+
+    DamageCheckpoint(Disk disk, Path directory, List<DamagedRange> ranges) {
+        this.disk = disk;
+        this.directory = directory;
+        this.ranges = ranges;
+    }
+
+    /** Skips corrupt entries, whose placeholders the next scrub finds again. */
+    static List<DamagedRange> read(Disk disk, Path directory) throws IOException {
+        List<DamagedRange> ranges = new ArrayList<>();
+        String text =
+                Checkpoint.readText(disk, directory.resolve(FileNames.DAMAGE)).orElse("");
+        for (String line : text.lines().toList()) {
+            Matcher entry = ENTRY.matcher(line);
+            if (entry.matches()) {
+                DamagedRange range = new DamagedRange(
+                        Long.parseLong(entry.group(1)),
+                        Long.parseLong(entry.group(2)),
+                        Long.parseLong(entry.group(3)),
+                        State.valueOf(entry.group(4)));
+                if (line(range).equals(line)) {
+                    ranges.add(range);
+                }
+            }
+        }
+        return List.copyOf(ranges);
+    }
+
+    private static String line(DamagedRange range) {
+        String fields =
+                range.startOffset() + " " + range.endOffset() + " " + range.affectedOffset() + " " + range.state();
+        CRC32C crc = new CRC32C();
+        crc.update(fields.getBytes(StandardCharsets.UTF_8));
+        return fields + " " + Long.toHexString(crc.getValue());
+    }
+
+    /** The ranges that a log with these offsets still has, ascending. */
+    List<DamagedRange> within(long startOffset, long endOffset) {
+        return ranges.isEmpty()
+                ? ranges
+                : ranges.stream()
+                        .filter(range -> range.overlaps(startOffset, endOffset))
+                        .toList();
+    }
+
+    /** Replaces the ranges that overlap the offsets. */
+    void replace(long from, long to, List<DamagedRange> replacements) throws IOException {
+        List<DamagedRange> next = new ArrayList<>(ranges);
+        next.removeIf(range -> range.overlaps(from, to));
+        replacements.stream().filter(range -> !next.contains(range)).forEach(next::add);
+        next.sort(Comparator.comparingLong(DamagedRange::startOffset));
+        if (!next.equals(ranges)) {
+            store(next);
+        }
+    }
+
+    void add(List<DamagedRange> added) throws IOException {
+        replace(0, 0, added);
+    }
+
+    void onTruncated(long endOffset) throws IOException {
+        replace(
+                endOffset,
+                Long.MAX_VALUE,
+                within(endOffset, Long.MAX_VALUE).stream()
+                        .filter(range -> range.startOffset() < endOffset)
+                        .map(range ->
+                                new DamagedRange(range.startOffset(), endOffset, range.affectedOffset(), range.state()))
+                        .toList());
+    }
+
+    /** Drops the ranges below the log start, and rewrites a file that has changed. */
+    void scrub(long startOffset) throws IOException {
+        List<DamagedRange> current = within(startOffset, Long.MAX_VALUE);
+        if (!ranges.isEmpty() && !current.equals(read(disk, directory))) {
+            store(current);
+        }
+    }
+
+    private void store(List<DamagedRange> next) throws IOException {
+        Path file = directory.resolve(FileNames.DAMAGE);
+        if (next.isEmpty()) {
+            for (Path other : disk.list(directory)) {
+                if (FileNames.baseOffset(other, FileNames.DAMAGED).isPresent()) {
+                    disk.delete(other);
+                }
+            }
+            disk.delete(file);
+            disk.forceDirectory(directory);
+        } else {
+            StringBuilder text = new StringBuilder();
+            next.forEach(range -> text.append(line(range)).append('\n'));
+            Checkpoint.writeText(disk, file, text.toString());
+        }
+        ranges = List.copyOf(next);
+    }
+
+    /** Saves the damaged bytes that placeholders are about to replace, because most of their records may still be legible. */
+    void keepBytes(BatchScan.Source segment, List<Survey.Part> parts, List<DamagedRange> missing) throws IOException {
+        ByteBuffer bytes = ByteBuffer.allocate(BatchScan.WINDOW_BYTES);
+        for (Survey.Part part : parts) {
+            if (part.kind() != Survey.Kind.DAMAGED
+                    || missing.stream().noneMatch(range -> range.overlaps(part.startOffset(), part.endOffset()))) {
+                continue;
+            }
+            try (DiskFile copy = disk.open(FileNames.of(directory, part.startOffset(), FileNames.DAMAGED))) {
+                int read = 1;
+                for (long at = part.position(); read > 0 && at < part.endPosition(); at += read) {
+                    read = segment.read(
+                            bytes.clear().limit((int) Math.min(bytes.capacity(), part.endPosition() - at)), at);
+                    copy.write(bytes.flip(), at - part.position());
+                }
+                copy.force();
+            }
+        }
+    }
+}

@@ -1,0 +1,323 @@
+package io.kagami.log;
+
+import static io.kagami.log.LogCleaning.onWriter;
+
+import io.kagami.log.DamagedRange.State;
+import io.kagami.log.clean.Pace;
+import io.kagami.log.core.ProducerTable;
+import io.kagami.log.disk.Disk;
+import io.kagami.log.repair.Donor;
+import io.kagami.log.repair.LostOutcomes;
+import io.kagami.log.repair.Patch;
+import io.kagami.log.repair.Refill;
+import io.kagami.log.repair.SegmentReader;
+import io.kagami.log.repair.Staging;
+import io.kagami.log.repair.Survey.Kind;
+import io.kagami.log.repair.Survey.Part;
+import io.kagami.log.segment.FileNames;
+import io.kagami.log.segment.HeaderCorrection;
+import io.kagami.log.segment.Segment;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * One attempt at the damage of a log. For each segment it takes the cheapest remedy that is safe: it corrects a header, rebuilds the derived
+ * files, patches the damaged batches, or copies whole segments from one donor.
+ *
+ * <p>Replicas compact at their own times. A patch could therefore bring back a record whose tombstone this log has removed, or lack a tombstone
+ * whose record this log still has. Unless it reproduces the segment's checksum, a compacted log copies everything that either removal affects.
+ */
+final class LogRepair {
+    private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
+
+    private final SegmentedLog log;
+    private final Disk disk;
+    private final Path directory;
+    private final Supplier<List<Donor>> donors;
+    private final Pace pace;
+    private final Executor writer;
+    private final RepairCommit commit;
+    private int rebuilt;
+    private int repaired;
+    private Optional<String> obstacle = Optional.empty();
+
+    LogRepair(SegmentedLog log, Supplier<List<Donor>> donors, Pace pace, Executor writer) {
+        this.log = log;
+        this.disk = log.chain().disk();
+        this.directory = log.chain().directory();
+        this.donors = donors;
+        this.pace = pace;
+        this.writer = writer;
+        this.commit = new RepairCommit(log, writer);
+    }
+
+    LogIntegrity.Result result() {
+        return new LogIntegrity.Result(rebuilt, repaired, obstacle);
+    }
+
+    void onObstacle(String reason) {
+        obstacle = obstacle.or(() -> Optional.of(reason));
+    }
+
+    /** Whether pending ranges can be filled or given up now. It spares a retry the read of their segment. */
+    boolean canAdvance(List<DamagedRange> ranges) throws Pace.Stopped {
+        if (ranges.stream().noneMatch(DamagedRange::isPending)) {
+            return false;
+        }
+        Refill refill = refill(reliableDonors());
+        return offersAny(refill, ranges) || !mustWait(refill);
+    }
+
+    void run(long offset) throws IOException, Pace.Stopped {
+        Examination exam = examine(offset);
+        if (exam.digestDiffers() && correctHeader(exam)) {
+            repaired++;
+            exam = examine(offset);
+        }
+        List<DamagedRange> holes = exam.ranges(Kind.PLACEHOLDER);
+        Refill probe = refill(holes.isEmpty() ? List.of() : reliableDonors());
+        boolean fillable = offersAny(probe, holes);
+        // A crash after a swap leaves a pending range without placeholders, and snapshots that predate the swap.
+        boolean interrupted = holes.isEmpty() && exam.knownRanges().stream().anyMatch(DamagedRange::isPending);
+        if (exam.isIntact() && !fillable && !interrupted) {
+            commit.keep(exam, settle(exam, holes, mustWait(probe)));
+            return;
+        }
+        if (commit.prepare(exam)) {
+            exam = examine(offset);
+        }
+        if (exam.batchesIntact() && !fillable) {
+            commit.rebuild(exam, settle(exam, holes, mustWait(probe)), interrupted);
+            rebuilt++;
+            LOG.atWarn().addKeyValue("segment", exam.segment().path()).log("Rebuilt the derived files of a segment");
+        } else {
+            replaceBatches(exam);
+        }
+    }
+
+    private Examination examine(long offset) throws IOException, Pace.Stopped {
+        return onWriter(writer, () -> new Examination(log, offset)).run(pace);
+    }
+
+    private boolean correctHeader(Examination exam) throws IOException, Pace.Stopped {
+        try (SegmentReader file = exam.open()) {
+            Optional<HeaderCorrection> correction =
+                    HeaderCorrection.find(file, exam.expected().digest().orElseThrow());
+            if (correction.isPresent()) {
+                commit.correct(exam, correction.get());
+            }
+            return correction.isPresent();
+        }
+    }
+
+    private void replaceBatches(Examination exam) throws IOException, Pace.Stopped {
+        boolean preferCopy = isCompacted() || exam.headersInDoubt();
+        List<Donor> all = donors.get();
+        List<Donor> reliable = reliableDonors();
+        boolean mayBeExact = exam.expected().digest().isPresent()
+                && exam.survey().has(Kind.DAMAGED)
+                && !exam.survey().has(Kind.PLACEHOLDER);
+        if (mayBeExact && (preferCopy || reliable.size() < all.size()) && patchExactly(exam, all)) {
+            return;
+        }
+        boolean copyMayFollow = false;
+        for (Donor donor : preferCopy ? reliable : List.<Donor>of()) {
+            Refill refill = refill(List.of(donor));
+            if (copy(exam, refill)) {
+                return;
+            }
+            copyMayFollow |= mustWait(refill);
+        }
+        boolean hasHoles = exam.survey().has(Kind.DAMAGED) || exam.survey().has(Kind.PLACEHOLDER);
+        if (hasHoles || !exam.digestDiffers() || !copyMayFollow) {
+            patch(exam, refill(reliable), copyMayFollow);
+        }
+    }
+
+    private boolean isCompacted() {
+        return log.options().compaction().enabled()
+                || log.cleanedTo() > 0
+                || log.view().removals().endOffset() > 0;
+    }
+
+    private boolean patchExactly(Examination exam, List<Donor> from) throws IOException, Pace.Stopped {
+        try (Staging staging = new Staging(disk, directory)) {
+            stage(exam, staging, refill(from));
+            if (!exam.expected().digest().equals(Optional.of(staging.digest()))) {
+                return false;
+            }
+            install(exam, exam.index(), exam.index() + 1, staging, List.of(), RepairCommit.SAME_COMPACTION);
+            return true;
+        }
+    }
+
+    /** @param copyMayFollow whether a donor that is unavailable now may supply a consistent copy later */
+    private void patch(Examination exam, Refill refill, boolean copyMayFollow) throws IOException, Pace.Stopped {
+        try (Staging staging = new Staging(disk, directory)) {
+            List<DamagedRange> missing = stage(exam, staging, refill);
+            if (exam.readFailure().isPresent() && refill.missedAny()) {
+                throw exam.readFailure().get();
+            }
+            long removedEnd = removedEnd(refill);
+            long ownRemovedEnd = exam.view().removals().endOffset();
+            boolean consistent = !isCompacted()
+                    || refill.removals().stream()
+                            .allMatch(other -> other.endOffset() == ownRemovedEnd
+                                    || Math.max(other.endOffset(), ownRemovedEnd) <= exam.baseOffset());
+            if (!consistent && copyMayFollow) {
+                return;
+            }
+            List<DamagedRange> ranges = settle(exam, missing, mustWait(refill));
+            boolean doubtful = !consistent || (exam.headersInDoubt() && exam.digestDiffers());
+            if (doubtful && ranges.isEmpty()) {
+                // These are the best batches that exist, but clients may get something else than before.
+                ranges = List.of(DamagedRange.pending(exam.baseOffset(), exam.endOffset())
+                        .in(State.LOST));
+            }
+            try (SegmentReader file = exam.open()) {
+                log.damage().keepBytes(file, exam.survey().parts(), ranges);
+            }
+            install(exam, exam.index(), exam.index() + 1, staging, ranges, removedEnd);
+        }
+    }
+
+    private List<DamagedRange> stage(Examination exam, Staging staging, Refill refill)
+            throws IOException, Pace.Stopped {
+        List<Part> parts = exam.survey().parts();
+        ProducerTable producers = commit.producersAt(exam.view(), exam.index());
+        try (SegmentReader file = exam.open()) {
+            Optional<Path> index = Optional.of(FileNames.of(directory, exam.baseOffset(), FileNames.TXN_INDEX))
+                    .filter(path -> exam.abortsUnchanged());
+            LostOutcomes outcomes =
+                    new LostOutcomes(disk, file, parts, index, log.snapshots().openAt(exam.endOffset()));
+            return new Patch(staging, exam.view().epochs(), producers, outcomes)
+                    .run(file, exam.baseOffset(), parts, refill, pace);
+        } finally {
+            producers.discard();
+        }
+    }
+
+    /** Replaces the segment by one donor's batches, and with it the segments that the removals of either log affect. */
+    private boolean copy(Examination exam, Refill refill) throws IOException, Pace.Stopped {
+        if (!refill.offersAnyOf(exam.baseOffset(), exam.endOffset())) {
+            return false;
+        }
+        long ownRemovedEnd = exam.view().removals().endOffset();
+        boolean alone = removedEnd(refill) <= exam.baseOffset() && ownRemovedEnd <= exam.endOffset();
+        Examination now = commit.sealBelow(exam, ownRemovedEnd);
+        SegmentedView view = now.view();
+        int from = alone ? now.index() : 0;
+        int to = Math.max(now.index(), view.segments().floor(ownRemovedEnd - 1)) + 1;
+        try (Staging staging = new Staging(disk, directory)) {
+            for (int i = from; i < to && !refill.missedAny(); i++) {
+                copySegment(view, i, staging, refill);
+            }
+            if (refill.removals().size() > 1) {
+                throw new IOException("the other copy was compacted during the repair");
+            }
+            if (!refill.missedAny()) {
+                install(now, from, to, staging, List.of(), removedEnd(refill));
+            }
+            return !refill.missedAny();
+        }
+    }
+
+    private static void copySegment(SegmentedView view, int index, Staging staging, Refill refill)
+            throws IOException, Pace.Stopped {
+        Segment segment = view.segments().get(index);
+        long endOffset = view.endOffsetOf(index);
+        staging.begin(segment.baseOffset());
+        if (segment.size() > 0) {
+            refill.copy(segment.baseOffset(), endOffset, new Refill.Sink() {
+                @Override
+                public void onBatch(ByteBuffer batch) throws IOException {
+                    staging.add(batch);
+                }
+
+                @Override
+                public void onMissing(long from, long to) {
+                    // The caller discards a copy that lacks offsets above the log start.
+                }
+            });
+            staging.padTo(endOffset, view.epochAt(endOffset - 1));
+        }
+        staging.finish();
+    }
+
+    private long removedEnd(Refill refill) {
+        return refill.removals().stream()
+                .filter(removals -> isCompacted())
+                .mapToLong(Removals::endOffset)
+                .max()
+                .orElse(RepairCommit.SAME_COMPACTION);
+    }
+
+    private void install(
+            Examination exam, int from, int to, Staging staging, List<DamagedRange> ranges, long removedEnd)
+            throws IOException, Pace.Stopped {
+        commit.replace(exam.view(), from, to, staging, ranges, removedEnd);
+        repaired += ranges.isEmpty() ? 1 : 0;
+        (ranges.isEmpty() ? LOG.atWarn() : LOG.atError().addKeyValue("ranges", ranges))
+                .addKeyValue("segment", exam.segment().path())
+                .log(ranges.isEmpty() ? "Repaired a damaged segment" : "A damaged segment is not fully repaired");
+    }
+
+    /** Gives each hole its state. Placeholders that were copied from a leader stand for a loss that the leader had established. */
+    private static List<DamagedRange> settle(Examination exam, List<DamagedRange> holes, boolean wait) {
+        List<DamagedRange> earlier = new ArrayList<>(exam.knownRanges());
+        earlier.addAll(exam.ranges(Kind.DAMAGED));
+        List<DamagedRange> settled = new ArrayList<>();
+        for (DamagedRange hole : holes) {
+            long affectedOffset = hole.affectedOffset();
+            State state = State.LOST;
+            boolean undecided = false;
+            for (DamagedRange known : earlier) {
+                if (known.overlaps(hole.startOffset(), hole.endOffset())) {
+                    undecided |= known.isPending();
+                    state = known.state();
+                    if (known.affectedOffset() < known.startOffset()) {
+                        affectedOffset = Math.min(affectedOffset, known.affectedOffset());
+                    }
+                }
+            }
+            if (undecided) {
+                state = wait ? State.PENDING : State.LOST;
+            }
+            if (hole.endOffset() > exam.view().startOffset()) {
+                settled.add(new DamagedRange(hole.startOffset(), hole.endOffset(), affectedOffset, state));
+            }
+        }
+        return settled;
+    }
+
+    private static boolean offersAny(Refill refill, List<DamagedRange> ranges) throws Pace.Stopped {
+        for (DamagedRange range : ranges) {
+            if (refill.offersAnyOf(range.startOffset(), range.endOffset())) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private boolean mustWait(Refill refill) {
+        refill.obstacle().ifPresent(this::onObstacle);
+        return refill.obstacle().isPresent();
+    }
+
+    private List<Donor> reliableDonors() {
+        return donors.get().stream().filter(donor -> !donor.mayHaveDiverged()).toList();
+    }
+
+    private Refill refill(List<Donor> from) {
+        SegmentedView view = log.view();
+        return new Refill(from, view.epochs(), view.startOffset(), view.endOffset(), pace);
+    }
+}

@@ -1,0 +1,36 @@
+package io.kagami.log.repair;
+
+import io.kagami.log.Removals;
+import java.nio.ByteBuffer;
+
+/** Another copy of a log: a replica, or the source of a mirror. */
+public interface Donor {
+    /**
+     * What the copy has at the requested offset.
+     *
+     * @param startOffset above the requested offset if the copy lacks the offsets in between
+     * @param batches none if the copy has no batch below {@code endOffset}; the last one may be incomplete
+     * @param endOffset of the copy's log
+     * @param committedEnd batches below it may have a leader epoch that the damaged log has forgotten
+     */
+    record Chunk(long startOffset, ByteBuffer batches, long endOffset, long committedEnd, Removals removals) {
+        public static final Chunk NONE = new Chunk(Long.MAX_VALUE, ByteBuffer.allocate(0), 0, 0, Removals.NONE);
+    }
+
+    /** The copy cannot be read now, so nobody knows whether it has the range. */
+    final class Unavailable extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        public Unavailable(String message) {
+            super(message);
+        }
+    }
+
+    /** Blocks for a bounded time. */
+    Chunk read(long fromOffset, long toOffset) throws Unavailable;
+
+    /** Such a copy is used only if it reproduces the segment's checksum, and no repair waits for it. */
+    default boolean mayHaveDiverged() {
+        return false;
+    }
+}
