@@ -67,6 +67,7 @@ import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.quota.ClientQuotas;
+import io.kagami.broker.repair.RepairLoop;
 import io.kagami.broker.replication.DirectoryAuditLoop;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.broker.status.ClusterStatus;
@@ -308,6 +309,9 @@ public final class Broker implements AutoCloseable {
         Handler routed = Apis.of(families(logs, moves, clocks, quorum))::apply;
         Handler audited = new MirrorAudit(routed, security.audit(), commands::auditEvent);
         disks.connect(runningMirrors.calls());
+        begun(
+                "repairs",
+                new RepairLoop(cluster, logs, partitions, runningMirrors.calls(), runningMirrors.inspections()));
         Handler authorized =
                 security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image, commands::guard) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));

@@ -53,6 +53,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     private static final long COMMIT_RETRY_MS = 100;
     private static final long LOAD_RETRY_MS_MIN = 1_000;
     private static final long LOAD_RETRY_MS_MAX = 60_000;
+    private static final long REPAIR_RETRY_MS_MAX = 4_000;
 
     private enum Phase {
         LOADING,
@@ -558,10 +559,13 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
     /** A read error can be transient, so the load is repeated with a backoff. The trouble is reported until it succeeds. */
     private void onLoadFailed(RuntimeException failure) {
         phase = Phase.FAILED;
+        boolean damage = failure instanceof StorageFault fault && fault.isDamage();
         String text = name() + " cannot be read, and what it holds is not available: "
                 + Causes.of(failure).getMessage()
-                + ". The load is retried. To go on without it, stop the broker, remove the directory " + name()
-                + " and start";
+                + (damage
+                        ? ". The load is retried, and succeeds once the replica is repaired"
+                        : ". The load is retried. To go on without it, stop the broker, remove the directory " + name()
+                                + " and start");
         if (!text.equals(trouble)) {
             LOG.atError().addKeyValue("partition", name()).setCause(failure).log(text);
         }
@@ -578,7 +582,7 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
         } catch (RejectedExecutionException e) {
             unload(); // the broker stops
         }
-        loadRetryMs = Math.min(2 * loadRetryMs, LOAD_RETRY_MS_MAX);
+        loadRetryMs = Math.min(2 * loadRetryMs, damage ? REPAIR_RETRY_MS_MAX : LOAD_RETRY_MS_MAX);
         drain();
     }
 

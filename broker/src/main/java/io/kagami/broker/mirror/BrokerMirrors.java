@@ -139,6 +139,10 @@ public final class BrokerMirrors implements AutoCloseable {
         return mirrors;
     }
 
+    public Inspections inspections() {
+        return inspections;
+    }
+
     /** The calls between the brokers, which the metrics use too. */
     public NodeCalls calls() {
         return calls;

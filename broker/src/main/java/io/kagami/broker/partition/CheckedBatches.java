@@ -20,16 +20,14 @@ public final class CheckedBatches {
 
     /** Passes on the batches of one chunk, and returns the offset of the next chunk. Each call advances or fails. */
     public static long readChunk(LogView view, long offset, long endOffset, Consumer<BatchView> reader) {
-        Optional<LogSlice> found = view.read(Math.max(offset, view.startOffset()), endOffset, CHUNK_BYTES, true);
+        Optional<LogSlice> found =
+                view.readVerified(Math.max(offset, view.startOffset()), endOffset, CHUNK_BYTES, true);
         if (found.isEmpty()) {
             return endOffset;
         }
         long next = offset;
         try (LogSlice slice = found.get()) {
             for (BatchView batch : RecordBatches.of(slice.read())) {
-                if (!batch.valid()) {
-                    throw new IllegalStateException(batch + " has a wrong checksum");
-                }
                 reader.accept(batch);
                 next = batch.lastOffset() + 1;
             }

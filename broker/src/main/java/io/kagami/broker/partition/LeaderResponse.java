@@ -6,6 +6,7 @@ import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.Removals;
 import io.kagami.log.StartDigest;
+import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
 import java.nio.ByteBuffer;
@@ -122,12 +123,14 @@ public record LeaderResponse(
 
     private void append(PartitionLog log, ReplicaRole role) {
         Walk walk = BatchWalker.walk(records, true);
+        // If two batches overlap, the earlier one may be the misplaced one. The leader verifies a repeated fetch.
+        if (walk.fault() != null
+                && (walk.batches() == 0
+                        || BatchHeader.baseOffset(records, records.position() + walk.validBytes())
+                                < walk.nextOffset())) {
+            throw new CorruptRecordException("The leader of " + log.name() + " sent a corrupt " + walk.fault());
+        }
         if (walk.batches() == 0) {
-            if (walk.fault() != null) {
-                throw new CorruptRecordException(
-                        "The leader of " + log.name() + " sent a corrupt " + walk.fault()
-                                + ". If another replica is in sync, stop the leader and remove its directory of this partition");
-            }
             return;
         }
         if (walk.firstOffset() < fetchOffset) {

@@ -8,6 +8,8 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.log.Appended;
+import io.kagami.log.DamagedRange;
+import io.kagami.log.LogIntegrity;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
 import io.kagami.log.PartitionLog;
@@ -254,6 +256,43 @@ final class LocalPartition implements Replica {
     @Override
     public long truncatedIndex() {
         return truncation.durableIndex();
+    }
+
+    @Override
+    public Optional<LogIntegrity> integrity() {
+        return offline ? Optional.empty() : log.integrity();
+    }
+
+    @Override
+    public void onRepaired() {
+        change(() -> role.repaired(log.view()));
+    }
+
+    @Override
+    public CompletionStage<?> onLossRecorded(DamagedRange range) {
+        return change(() -> log.integrity().orElseThrow().onRecorded(range));
+    }
+
+    @Override
+    public boolean dropsDamagedTail(int self) {
+        if (!hasDamagedTail(self)) {
+            return false;
+        }
+        change(() -> {
+            if (hasDamagedTail(self)) {
+                log.truncateTo(log.view().intactEndOffset());
+                role.replaced(log.view());
+            }
+        });
+        return true;
+    }
+
+    /** An eligible replica keeps its log end, because it may be elected. */
+    private boolean hasDamagedTail(int self) {
+        LogView view = view();
+        return view.intactEndOffset() < view.endOffset()
+                && !role.image().isr().contains(self)
+                && !role.image().elr().contains(self);
     }
 
     /** On the loop, after an append of this broker's own. */

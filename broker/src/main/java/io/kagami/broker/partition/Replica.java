@@ -1,6 +1,9 @@
 package io.kagami.broker.partition;
 
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.log.DamagedRange;
+import io.kagami.log.LogIntegrity;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** A partition as replication sees it. Any thread. */
@@ -22,4 +25,18 @@ public interface Replica extends Partition {
      * completes. Fails with a StorageFault, or with CorruptRecordException for batches that cannot be appended.
      */
     CompletionStage<Void> replicate(LeaderResponse response);
+
+    /** Empty while the replica is offline. */
+    Optional<LogIntegrity> integrity();
+
+    /** A repair may have changed the log below its end. */
+    void onRepaired();
+
+    CompletionStage<?> onLossRecorded(DamagedRange range);
+
+    /**
+     * Whether this follower must not fetch yet, because its log ends with placeholders, which would count as acknowledged batches. It then
+     * truncates them, and fetches those offsets like any that a crash has lost.
+     */
+    boolean dropsDamagedTail(int self);
 }

@@ -263,6 +263,15 @@ public final class ReplicaRole {
         announceChange();
     }
 
+    void repaired(LogView view) {
+        update(replica -> replica.repaired(view.lastStableOffset()));
+    }
+
+    /** Whether the follower's last fetch had the same offset, as it has after a corrupt response. Ask before {@link #onFetch}. */
+    public synchronized boolean isRepeated(FollowerFetch fetch) {
+        return state != null && state.isRepeated(fetch);
+    }
+
     public void onFetch(FollowerFetch fetch) {
         List<Runnable> after = new ArrayList<>();
         synchronized (this) {

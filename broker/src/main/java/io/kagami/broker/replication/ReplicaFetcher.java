@@ -248,6 +248,11 @@ final class ReplicaFetcher {
             pause(id, BACKOFF_MIN_MS);
             return;
         }
+        if (view.intactEndOffset() < view.endOffset()
+                && (replica.dropsDamagedTail(context.self()) || replica.view() != view)) {
+            pause(id, BACKOFF_MIN_MS);
+            return;
+        }
         session.put(
                 id,
                 new Slot(

@@ -104,16 +104,17 @@ final class FetchReader {
         try {
             return readLog(wanted, partition, committed, bytesMax, atLeastOne);
         } catch (StorageFault | StaleViewException e) {
-            LOG.warn("a fetch of {} at offset {} failed: {}", partition, wanted.offset(), e.getMessage(), e);
-            return failed(wanted, partition, errorOf(e));
+            logFailure(partition, wanted.offset(), e);
+            return failed(wanted, partition, Errors.KAFKA_STORAGE_ERROR);
         }
     }
 
-    /** Clients wait for a disk to come back. Damage stays: they are told, so that somebody can go past it. */
-    static Errors errorOf(Exception failure) {
-        return failure instanceof StorageFault fault && fault.isDamage()
-                ? Errors.CORRUPT_MESSAGE
-                : Errors.KAFKA_STORAGE_ERROR;
+    /** Clients retry until damage is repaired, and the repair logs it once. */
+    static void logFailure(Partition partition, long offset, Exception failure) {
+        boolean damage = failure instanceof StorageFault fault && fault.isDamage();
+        (damage ? LOG.atDebug() : LOG.atWarn())
+                .setCause(failure)
+                .log("A fetch of {} at offset {} failed: {}", partition, offset, failure.getMessage());
     }
 
     static Found denied(Wanted wanted) {
@@ -192,8 +193,8 @@ final class FetchReader {
         Optional<LogSlice> last;
         try {
             last = view.read(upper - 1, upper, 1, true);
-        } catch (StaleViewException e) {
-            return true; // The log has changed, so the response should not wait.
+        } catch (StaleViewException | StorageFault e) {
+            return true; // The log has changed or is damaged later on, so the response should not wait.
         }
         if (last.isEmpty()) {
             return false;

@@ -75,14 +75,8 @@ final class FollowerReader {
         try {
             return readLog(wanted, replica, view, arrived, bytesMax, atLeastOne);
         } catch (StorageFault | StaleViewException e) {
-            LOG.warn(
-                    "Reading {} at offset {} for broker {} failed: {}",
-                    replica,
-                    wanted.offset(),
-                    follower,
-                    e.getMessage(),
-                    e);
-            return FetchReader.failed(wanted, replica, FetchReader.errorOf(e));
+            FetchReader.logFailure(replica, wanted.offset(), e);
+            return FetchReader.failed(wanted, replica, Errors.KAFKA_STORAGE_ERROR);
         } catch (IllegalArgumentException segmentRemoved) {
             // Retention, compaction or a truncation overtook the view. The follower retries.
             return FetchReader.failed(wanted, replica, Errors.NOT_LEADER_OR_FOLLOWER);
@@ -132,6 +126,10 @@ final class FollowerReader {
                 : Divergence.find(view, offset, wanted.lastFetchedEpoch());
         FollowerFetch fetch = fetchOf(wanted);
         Optional<LogSlice> slice = Optional.empty();
+        if (diverging.isPresent() && awaitsRepairAt(view, diverging.get().endOffset())) {
+            // The epochs of the damaged batches may be unknown, and the follower may have their only copy.
+            return FetchReader.failed(wanted, replica, Errors.KAFKA_STORAGE_ERROR);
+        }
         if (diverging.isPresent()) {
             data.setDivergingEpoch(new EpochEndOffset()
                     .setEpoch(diverging.get().epoch())
@@ -141,11 +139,14 @@ final class FollowerReader {
         } else if (!replica.role().admit(fetch, wanted.lastFetchedEpoch(), view, arrived)) {
             data.setErrorCode(refuse(replica, fetch, view).code());
         } else {
+            boolean verified = offset < view.endOffset()
+                    && (!replica.role().image().isr().contains(follower)
+                            || (arrived && replica.role().isRepeated(fetch)));
             if (arrived) {
                 replica.role().onFetch(fetch);
             }
             LeaderResponse.putRemovals(data, offset, view.removals());
-            slice = slice(replica, view, offset, bytesMax, atLeastOne);
+            slice = slice(replica, view, offset, bytesMax, atLeastOne, verified);
         }
         LeaderResponse.putStartDigest(data, view);
         data.setHighWatermark(replica.watermarks(view).high());
@@ -171,7 +172,13 @@ final class FollowerReader {
         return Errors.OFFSET_OUT_OF_RANGE;
     }
 
-    private Optional<LogSlice> slice(Replica replica, LogView view, long offset, int bytesMax, boolean atLeastOne) {
+    private static boolean awaitsRepairAt(LogView view, long offset) {
+        return view.damage().stream()
+                .anyMatch(range -> range.isPending() && range.startOffset() <= offset && offset <= range.endOffset());
+    }
+
+    private Optional<LogSlice> slice(
+            Replica replica, LogView view, long offset, int bytesMax, boolean atLeastOne, boolean verified) {
         if (offset == view.endOffset() || (bytesMax <= 0 && !atLeastOne)) {
             return Optional.empty();
         }
@@ -179,7 +186,9 @@ final class FollowerReader {
         if (throttled && throttle.delayMs() > 0) {
             return Optional.empty();
         }
-        Optional<LogSlice> slice = view.read(offset, view.endOffset(), bytesMax, atLeastOne);
+        Optional<LogSlice> slice = verified
+                ? view.readVerified(offset, view.endOffset(), bytesMax, atLeastOne)
+                : view.read(offset, view.endOffset(), bytesMax, atLeastOne);
         if (throttled) {
             slice.ifPresent(bytes -> throttle.spend(bytes.sizeInBytes()));
         }

@@ -110,7 +110,7 @@ public final class OffsetsHandler {
             return version < EPOCH_FROM ? answer.setLeaderEpoch(UNKNOWN) : answer;
         } catch (StorageFault | StaleViewException | IOException e) {
             LOG.warn("looking up time {} in {} failed: {}", wanted.timestamp(), found.get(), e.getMessage(), e);
-            return offsetError(wanted, FetchReader.errorOf(e));
+            return offsetError(wanted, Errors.KAFKA_STORAGE_ERROR);
         } catch (MalformedRecords e) {
             LOG.warn("looking up time {} in {}: {}", wanted.timestamp(), found.get(), e.getMessage());
             return offsetError(wanted, Errors.CORRUPT_MESSAGE);

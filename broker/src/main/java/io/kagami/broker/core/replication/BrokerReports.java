@@ -59,7 +59,11 @@ public final class BrokerReports {
                     id,
                     followed.leader() == PartitionImage.NO_LEADER
                             ? new LogEnd(
-                                    log.lastEpoch(), log.endOffset(), lastEpochs(log), highWatermark, log.startOffset())
+                                    log.lastEpoch(),
+                                    log.intactEndOffset(),
+                                    lastEpochs(log),
+                                    highWatermark,
+                                    log.startOffset())
                             : new LogEnd(log.lastEpoch(), log.endOffset()),
                     unreported,
                     truncatedIndex,

@@ -89,6 +89,18 @@ public final class ReplicaState {
         electedAtOffset = Math.min(electedAtOffset, endOffset);
     }
 
+    /** Restored batches can open or end a transaction without an append. */
+    public void repaired(long logLastStable) {
+        Watermarks marks = log.watermarks();
+        long lastStable = marks.high() == log.endOffset() ? logLastStable : Math.min(logLastStable, marks.lastStable());
+        log = new CommittedPrefix(new Watermarks(marks.high(), lastStable), log.endOffset(), logLastStable);
+    }
+
+    public boolean isRepeated(FollowerFetch fetch) {
+        FollowerProgress follower = followers.get(fetch.replica());
+        return follower != null && follower.endOffset() == fetch.offset();
+    }
+
     /** On a follower whose log is known to match the leader's. */
     public void onLeaderWatermark(long highWatermark) {
         log.advanceTo(highWatermark);

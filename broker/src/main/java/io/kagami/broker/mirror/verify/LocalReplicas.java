@@ -4,6 +4,7 @@ import io.kagami.broker.mirror.verify.ReplicaLogs.Batches;
 import io.kagami.broker.mirror.verify.ReplicaLogs.Digest;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.Replica;
 import io.kagami.log.AbortedTxn;
 import io.kagami.log.LogSlice;
 import io.kagami.log.LogView;
@@ -90,6 +91,14 @@ final class LocalReplicas implements ReplicaLogs {
         return CompletableFuture.supplyAsync(() -> outcomesNow(range), loop);
     }
 
+    @Override
+    public CompletionStage<Void> examine(Range range) {
+        if (partitions.replica(range.topic(), range.partition()).orElse(null) instanceof Replica replica) {
+            replica.integrity().ifPresent(log -> log.suspect(range.from()));
+        }
+        return CompletableFuture.completedFuture(null);
+    }
+
     private Outcomes outcomesNow(Range range) {
         LogView view = view(range);
         List<AbortedTxn> aborted;
@@ -128,7 +137,7 @@ final class LocalReplicas implements ReplicaLogs {
         long from = Math.max(range.from(), view.startOffset());
         try {
             Optional<LogSlice> found = from < Math.min(range.to(), view.endOffset())
-                    ? view.read(from, range.to(), range.bytes(), true)
+                    ? view.readVerified(from, range.to(), range.bytes(), true)
                     : Optional.empty();
             ByteBuf buffer = found.isPresent() ? copy(found.get()) : Unpooled.EMPTY_BUFFER;
             return new Lease(new Batches(from, view.endOffset(), buffer.nioBuffer(), null), buffer);

@@ -274,6 +274,7 @@ public final class RecordVerifier implements AutoCloseable {
                 compactedBatches = Math.max(compactedBatches, result.compactedBatches());
                 if (result.difference().isPresent()) {
                     Difference difference = result.difference().get();
+                    logs(broker).examine(range);
                     findings.add(new ReplicaFinding(broker, true, difference.offset(), difference.text()));
                     continue;
                 }

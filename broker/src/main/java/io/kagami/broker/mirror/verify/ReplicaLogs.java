@@ -26,4 +26,7 @@ interface ReplicaLogs {
 
     /** The outcomes of the transactions in the range. A broker of an earlier version refuses this call. */
     CompletionStage<Outcomes> outcomes(Range range);
+
+    /** Has the segment at the start of the range examined, and repaired if it is damaged. A broker of an earlier version refuses this call. */
+    CompletionStage<Void> examine(Range range);
 }

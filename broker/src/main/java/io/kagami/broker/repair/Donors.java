@@ -1,0 +1,180 @@
+package io.kagami.broker.repair;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.partition.Replica;
+import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.log.Removals;
+import io.kagami.log.repair.Donor;
+import io.kagami.log.repair.Donor.Chunk;
+import io.kagami.log.repair.Donor.Unavailable;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.runtime.Inspections;
+import io.kagami.mirror.source.RangeReader;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.platform.Tasks;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The other copies of this broker's replicas, during one round of repairs. A copy that has timed out is not asked again. Used on the repair thread. */
+final class Donors {
+    private static final long TIMEOUT_MS = 10_000;
+    private static final long ELECTION_PAUSE_MS = 100;
+    private static final int ATTEMPTS = 20;
+
+    /** A source does not tell what its compaction has removed. */
+    private static final Removals UNKNOWN_REMOVALS = new Removals(Long.MAX_VALUE, 0);
+
+    private final Cluster cluster;
+    private final NodeCalls calls;
+    private final Inspections sources;
+    private final Map<String, Unavailable> silent = new HashMap<>();
+
+    private record Fetched(Chunk chunk, int throttleMs) {}
+
+    Donors(Cluster cluster, NodeCalls calls, Inspections sources) {
+        this.cluster = cluster;
+        this.calls = calls;
+        this.sources = sources;
+    }
+
+    /** The in-sync replicas, the other replicas, and the source. */
+    List<Donor> of(Replica replica) {
+        PartitionImage partition = replica.role().image();
+        List<Donor> donors = new ArrayList<>();
+        partition.replicas().stream()
+                .filter(node -> node != cluster.nodeId())
+                .sorted(Comparator.comparing(node -> !partition.isr().contains(node)))
+                .forEach(node -> donors.add((from, to) -> readReplica(replica, node, from, to)));
+        cluster.image()
+                .topic(replica.topicId())
+                .filter(topic -> topic.mirror() != null)
+                .ifPresent(topic -> donors.add(new Source(replica, topic)));
+        donors.add((from, to) -> {
+            // Outside the ISR, the range may be one that the next fetch truncates, and whose loss must not be reported.
+            if (!isInSync(replica)) {
+                throw new Unavailable("this replica is not in sync");
+            }
+            return Chunk.NONE;
+        });
+        return donors;
+    }
+
+    private boolean isInSync(Replica replica) {
+        PartitionImage partition = replica.role().image();
+        return partition.ledBy(cluster.nodeId()) || partition.isr().contains(cluster.nodeId());
+    }
+
+    private Chunk readReplica(Replica replica, int node, long from, long to) throws Unavailable {
+        String name = "node " + node;
+        requireResponsive(name);
+        if (!cluster.image().brokers().isActive(node)) {
+            throw new Unavailable(name + " has a replica, but is not running");
+        }
+        for (int attempt = 1; ; attempt++) {
+            RepairCalls.Range range = new RepairCalls.Range(
+                    replica.topic(), replica.topicId(), replica.partition(), replica.leaderEpoch(), from, to);
+            try {
+                LocalDonor.requireSettled(replica, range);
+                Chunk chunk = calls.on(node, RepairCalls.class, "", TIMEOUT_MS)
+                        .read(range)
+                        .toCompletableFuture()
+                        .join();
+                if (node == replica.role().image().leader() && chunk.startOffset() > from) {
+                    throw new Unavailable("this replica has not followed its leader's deletion or truncation yet");
+                }
+                return limited(chunk, replica);
+            } catch (Refused | CompletionException e) {
+                if (attempt == ATTEMPTS || Refused.codeOf(Causes.of(e)) != Errors.FENCED_LEADER_EPOCH.code()) {
+                    throw unavailable(name, Causes.of(e));
+                }
+                pause(ELECTION_PAUSE_MS);
+            }
+        }
+    }
+
+    /** A log that may have diverged must not learn other epochs, because they would hide that from its leader. */
+    private Chunk limited(Chunk chunk, Replica replica) {
+        return isInSync(replica)
+                ? chunk
+                : new Chunk(chunk.startOffset(), chunk.batches(), chunk.endOffset(), 0, chunk.removals());
+    }
+
+    private final class Source implements Donor {
+        private final Replica replica;
+        private final TopicImage topic;
+
+        Source(Replica replica, TopicImage topic) {
+            this.replica = replica;
+            this.topic = topic;
+        }
+
+        @Override
+        public boolean mayHaveDiverged() {
+            return !topic.mirrored();
+        }
+
+        @Override
+        public Chunk read(long from, long to) throws Unavailable {
+            String name = "the source of mirror " + topic.mirror();
+            requireResponsive(name);
+            try {
+                for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+                    CompletableFuture<Fetched> read = sources.readSource(
+                                    topic.mirror(), topic.name(), replica.partition(), from, LocalDonor.CHUNK_BYTES)
+                            .thenApply(Donors::copy)
+                            .toCompletableFuture();
+                    // The timeout is on a copy, so that a late response is still released.
+                    Fetched fetched = Tasks.orTimeout(read.copy(), TIMEOUT_MS).join();
+                    if (fetched.throttleMs() == 0) {
+                        return limited(fetched.chunk(), replica);
+                    }
+                    pause(Math.min(fetched.throttleMs(), TIMEOUT_MS));
+                }
+                throw new Unavailable(name + " throttles its fetches");
+            } catch (Refused | CompletionException e) {
+                throw unavailable(name, Causes.of(e));
+            }
+        }
+    }
+
+    private static Fetched copy(RangeReader.Batches response) {
+        try (response) {
+            ByteBuffer batches = ByteBuffer.allocate(response.batches().remaining())
+                    .put(response.batches().duplicate())
+                    .flip();
+            long end = response.highWatermark();
+            return new Fetched(
+                    new Chunk(response.startOffset(), batches, end, end, UNKNOWN_REMOVALS), response.throttleMs());
+        }
+    }
+
+    private void requireResponsive(String name) throws Unavailable {
+        if (silent.containsKey(name)) {
+            throw silent.get(name);
+        }
+    }
+
+    private Unavailable unavailable(String name, Throwable cause) {
+        if (cause instanceof TimeoutException || Refused.codeOf(cause) == Errors.COORDINATOR_NOT_AVAILABLE.code()) {
+            return silent.computeIfAbsent(name, any -> new Unavailable(name + " does not respond"));
+        }
+        return new Unavailable(name + ": " + cause.getMessage());
+    }
+
+    private static void pause(long ms) {
+        CompletableFuture<Void> over = new CompletableFuture<>();
+        Platform.current().schedule(() -> over.complete(null), ms);
+        over.join();
+    }
+}
