@@ -7,12 +7,18 @@ import io.kagami.broker.heap.HeapPlan;
 import io.kagami.broker.net.SocketServer;
 import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
+import io.kagami.mirror.Texts;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /** Measures this node against each limit that applications could meet, for the check and the metrics alike. Thread-safe; nothing waits for a loop. */
@@ -72,6 +78,21 @@ public final class NodeCapacity {
 
     /** Excludes the coordinator state, which {@link NodeCheck} judges together with that of the other brokers. */
     public List<NodeFinding> findings() {
-        return usages().stream().flatMap(usage -> usage.finding().stream()).toList();
+        return Stream.concat(usages().stream().map(Usage::finding), Stream.of(notLoaded(shards.get())))
+                .flatMap(Optional::stream)
+                .toList();
+    }
+
+    static Optional<NodeFinding> notLoaded(Map<TopicPartition, ShardSize> shards) {
+        List<String> names = shards.keySet().stream()
+                .filter(partition -> shards.get(partition).equals(ShardSize.UNKNOWN))
+                .map(TopicPartition::toString)
+                .sorted()
+                .toList();
+        if (names.isEmpty()) {
+            return Optional.empty();
+        }
+        Notice notice = StatusCode.SHARDS_NOT_LOADED.of().with(Notice.SUBJECTS, Texts.some(names));
+        return Optional.of(NodeFinding.ofNode(Severity.WARNING, Usage.FINDING, notice));
     }
 }

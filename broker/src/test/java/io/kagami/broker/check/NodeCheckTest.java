@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.broker.check.NodeCheck.Response;
 import io.kagami.broker.check.NodeReports.Report;
+import io.kagami.broker.core.shard.ShardSize;
 import io.kagami.broker.heap.HeapPlan;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
@@ -15,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -74,6 +76,18 @@ class NodeCheckTest {
                 .endsWith(
                         notice.with(Notice.NODE, 2).with(Notice.SUBJECTS, "selected-99"),
                         StatusCode.FINDINGS_OMITTED.of(5));
+    }
+
+    @Test
+    void aShardThatIsNotLoadedDoesNotCountAsEmpty() {
+        Map<TopicPartition, ShardSize> shards = Map.of(
+                new TopicPartition("offsets", 0),
+                new ShardSize(0, 0, 0, 100),
+                new TopicPartition("offsets", 1),
+                ShardSize.UNKNOWN);
+
+        assertThat(NodeCapacity.notLoaded(shards).map(NodeFinding::notice))
+                .contains(StatusCode.SHARDS_NOT_LOADED.of().with(Notice.SUBJECTS, "offsets-1"));
     }
 
     @ParameterizedTest

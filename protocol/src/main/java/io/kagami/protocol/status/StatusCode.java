@@ -283,6 +283,8 @@ public enum StatusCode {
     QUORUM_UNAVAILABLE("{reason}"),
     QUORUM_AT_RISK("{reason}"),
     NODE_UNCHECKED("its limits and logs were not checked: {reason}", Remedy.CHECK_NODE),
+    SHARDS_NOT_LOADED(
+            "the coordinator has not loaded these partitions, so their clients wait and their size is unknown"),
     FINDINGS_OMITTED("{count} more findings of this kind are not listed"),
     COORDINATOR_FULL(
             "groups and transactional IDs take {used} of {limit} bytes, so consumers and transactional producers may be refused",
