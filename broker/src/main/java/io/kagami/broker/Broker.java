@@ -67,6 +67,7 @@ import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.quota.ClientQuotas;
+import io.kagami.broker.repair.NodeFiles;
 import io.kagami.broker.repair.RepairLoop;
 import io.kagami.broker.replication.DirectoryAuditLoop;
 import io.kagami.broker.rpc.NodeCalls;
@@ -141,6 +142,7 @@ public final class Broker implements AutoCloseable {
     private final AtomicReference<Handler> apis = new AtomicReference<>();
     private final AtomicReference<String> missing = new AtomicReference<>("starting");
     private final NodeFindings findings = new NodeFindings();
+    private final NodeFiles files = new NodeFiles();
     private SocketServer server;
     private volatile RaftCluster cluster;
     private ClusterMember member;
@@ -265,6 +267,7 @@ public final class Broker implements AutoCloseable {
                         diskWatch.watch(),
                         config.logDirs(),
                         name -> options.logOptions(cluster.image(), name),
+                        member::hostedTopicId,
                         clock,
                         live.now().recoveryThreads()));
         dataDirectories = logs;
@@ -272,6 +275,10 @@ public final class Broker implements AutoCloseable {
         DirectoryAuditLoop audit = begun("directory audit", member.auditOf(logs, diskWatch.watch(), fatal));
         LocalNode node = member.localNode(audit);
         audit.start(node.checkpoint().keySet());
+        files.add(cluster::scrub);
+        files.add(logs::scrubFiles);
+        files.add((check, pace) -> audit.scrub(check));
+        files.add((check, pace) -> member.scrub(check));
         missing.set("opening the partitions");
         begun("connections", server::closeConnections);
         PartitionLoops loops =
@@ -509,6 +516,7 @@ public final class Broker implements AutoCloseable {
         SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
         families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));
         MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
+        files.addKeyFile(credentials, cluster, config.metadataDir());
         ConfigAdmission admission = new ConfigAdmission(credentials);
         ShardContext node = new ShardContext(cluster, partitions, new NodeCalls(cluster, network.peers()), clock);
         MetadataOptions metadataOptions = new MetadataOptions(

@@ -2,8 +2,11 @@ package io.kagami.broker;
 
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.ClusterConfig;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.Registration.Endpoint;
+import io.kagami.broker.core.cluster.Uuids;
+import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.broker.partition.DirectoryEvidence;
 import io.kagami.broker.partition.LocalNode;
 import io.kagami.broker.partition.PartitionTable;
@@ -14,12 +17,16 @@ import io.kagami.broker.replication.ReplicationLoop;
 import io.kagami.broker.replication.ReplicationThrottle;
 import io.kagami.broker.replication.StampFile;
 import io.kagami.log.LogDirectory;
+import io.kagami.log.LogName;
 import io.kagami.log.disk.DiskWatch;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.WatchedDisk;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
@@ -40,6 +47,7 @@ final class ClusterMember implements AutoCloseable {
     private final AtomicBoolean checkpointDue = new AtomicBoolean(true);
     private long checkpointIndex;
     private long brokerEpoch;
+    private volatile Map<PartitionId, Watermarks> watermarksAtStart = Map.of();
 
     /** Starts the controller's timers, and touches no log directory. */
     ClusterMember(
@@ -87,6 +95,7 @@ final class ClusterMember implements AutoCloseable {
                 Registration.VERSION);
         brokerEpoch = cluster.register(node, files.cleanEpoch(), (long) SESSIONS_TO_WAIT * settings.sessionTimeoutMs());
         loop.registered(brokerEpoch);
+        watermarksAtStart = files.watermarks(cluster.image());
     }
 
     DirectoryAuditLoop auditOf(LogDirectory logs, DiskWatch watch, BiConsumer<String, Throwable> fatal) {
@@ -96,7 +105,18 @@ final class ClusterMember implements AutoCloseable {
     }
 
     LocalNode localNode(DirectoryEvidence evidence) {
-        return new LocalNode(cluster.nodeId(), nowMs, files.watermarks(cluster.image()), evidence, checkpointDue);
+        return new LocalNode(cluster.nodeId(), nowMs, watermarksAtStart, evidence, checkpointDue);
+    }
+
+    /** The id of the log's topic, if the node had a replica of that topic when it last ran, and not only of an earlier one with the same name. */
+    Optional<UUID> hostedTopicId(LogName name) {
+        return Optional.ofNullable(cluster.image().topics().get(name.topic()))
+                .filter(topic -> watermarksAtStart.containsKey(new PartitionId(topic.id(), name.partition())))
+                .map(topic -> Uuids.toJava(topic.id()));
+    }
+
+    void scrub(FileCheck check) {
+        files.scrub(check);
     }
 
     ReplicationThrottle leaderThrottle() {

@@ -1,7 +1,9 @@
 package io.kagami.log;
 
+import io.kagami.log.disk.CheckedText;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -14,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps one log's {@link StartDigest} in its directory. The file is written before the log start moves, and recovery completes that move. It must
- * therefore be deleted before the log start moves back. Writer only.
+ * therefore be deleted before the log start moves back. Only {@link #scrub} may be called outside the writer.
  */
 final class DigestCheckpoint {
     private static final Logger LOG = LoggerFactory.getLogger(DigestCheckpoint.class);
@@ -50,7 +52,7 @@ final class DigestCheckpoint {
         return stored.isPresent() && stored.get().startOffset() == startOffset ? stored : Optional.empty();
     }
 
-    void store(StartDigest digest) throws IOException {
+    synchronized void store(StartDigest digest) throws IOException {
         if (!stored.equals(Optional.of(digest))) {
             write(directory, digest);
             stored = Optional.of(digest);
@@ -58,11 +60,21 @@ final class DigestCheckpoint {
     }
 
     /** Durably deletes a digest above the offset. */
-    void removeAbove(long offset) throws IOException {
+    synchronized void removeAbove(long offset) throws IOException {
         if (stored.isPresent() && stored.get().startOffset() > offset) {
             disk.delete(directory.resolve(FileNames.START_DIGEST));
             disk.forceDirectory(directory);
             stored = Optional.empty();
+        }
+    }
+
+    synchronized void scrub(FileCheck check) {
+        Path file = directory.resolve(FileNames.START_DIGEST);
+        if (stored.isPresent()) {
+            String table = table(stored.get());
+            check.verify(disk, file, CheckedText.of(table), table::equals, () -> write(directory, stored.get()));
+        } else if (disk.exists(file) && check.attempt(file, () -> disk.delete(file))) {
+            check.onRepaired(file);
         }
     }
 
@@ -80,7 +92,10 @@ final class DigestCheckpoint {
     }
 
     private void write(Path in, StartDigest digest) throws IOException {
-        String entry = digest.startOffset() + " " + Integer.toHexString(digest.value());
-        Checkpoint.writeTable(disk, in.resolve(FileNames.START_DIGEST), List.of(entry));
+        Checkpoint.writeText(disk, in.resolve(FileNames.START_DIGEST), CheckedText.of(table(digest)));
+    }
+
+    private static String table(StartDigest digest) {
+        return Checkpoint.table(List.of(digest.startOffset() + " " + Integer.toHexString(digest.value())));
     }
 }

@@ -1,12 +1,9 @@
 package io.kagami.log;
 
-import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.segment.FileNames;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.nio.file.Path;
-import java.util.Base64;
 import java.util.Comparator;
 import java.util.Optional;
 import java.util.UUID;
@@ -84,36 +81,13 @@ public final class DirectoryNames {
         return full.substring(0, Math.min(full.length(), NAME_MAX - suffix.length())) + suffix;
     }
 
-    static void writeTopicId(Disk disk, Path directory, UUID topicId) throws IOException {
-        byte[] bytes = ByteBuffer.allocate(16)
-                .putLong(topicId.getMostSignificantBits())
-                .putLong(topicId.getLeastSignificantBits())
-                .array();
-        String text = Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
-        Checkpoint.writeText(disk, directory.resolve(FileNames.METADATA), "version: 0\ntopic_id: " + text + "\n");
-    }
-
     /** Empty when there is no such file. */
     public static Optional<UUID> readTopicId(Disk disk, Path directory) throws IOException {
         Path file = directory.resolve(FileNames.METADATA);
-        Optional<String> text = Checkpoint.readText(disk, file);
-        if (text.isEmpty()) {
-            return Optional.empty();
+        Optional<UUID> id = TopicIdFiles.read(disk, directory);
+        if (id.isEmpty() && disk.exists(file)) {
+            throw new IOException(file + " has no readable topic_id line");
         }
-        for (String line : text.get().lines().toList()) {
-            if (line.startsWith("topic_id:")) {
-                try {
-                    byte[] id = Base64.getUrlDecoder()
-                            .decode(line.substring("topic_id:".length()).trim());
-                    if (id.length == 16) {
-                        ByteBuffer bytes = ByteBuffer.wrap(id);
-                        return Optional.of(new UUID(bytes.getLong(), bytes.getLong()));
-                    }
-                } catch (IllegalArgumentException notBase64) {
-                    throw new IOException(file + " has no readable topic_id: " + line, notBase64);
-                }
-            }
-        }
-        throw new IOException(file + " has no readable topic_id line");
+        return id;
     }
 }

@@ -1,8 +1,10 @@
 package io.kagami.log;
 
+import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskSpace;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.Damage;
@@ -64,6 +66,7 @@ public final class FileLogDirectory implements LogDirectory {
     private final AtomicInteger reserved = new AtomicInteger();
     private final AtomicBoolean closed = new AtomicBoolean();
     private volatile Function<LogName, LogOptions> options = name -> LogOptions.DEFAULT;
+    private volatile Function<LogName, Optional<UUID>> hostedIds = name -> Optional.empty();
     private int threads = 1;
     private volatile boolean opened;
 
@@ -140,6 +143,12 @@ public final class FileLogDirectory implements LogDirectory {
         return disk.space(root);
     }
 
+    /** Sets the topic ids for logs whose directories have none. */
+    FileLogDirectory withHostedIds(Function<LogName, Optional<UUID>> ids) {
+        hostedIds = ids;
+        return this;
+    }
+
     /** @param refusals logs that must not be opened, and why */
     void openLogs(Function<LogName, LogOptions> logOptions, Map<LogName, String> refusals, int parallel) {
         options = logOptions;
@@ -197,7 +206,7 @@ public final class FileLogDirectory implements LogDirectory {
 
     private SegmentedLog load(LogName name, boolean wasClean, long recoveryPoint, long startOffset) throws IOException {
         Path directory = directoryOf(name);
-        Optional<UUID> written = DirectoryNames.readTopicId(disk, directory);
+        Optional<UUID> written = TopicIdFiles.read(disk, directory).or(() -> hostedIds.apply(name));
         if (written.isEmpty()) {
             LOG.atWarn().addKeyValue("log", name).log("Partition directory has no topic id");
         }
@@ -235,6 +244,7 @@ public final class FileLogDirectory implements LogDirectory {
         for (Path file : disk.list(directory)) {
             // A failing disk can make the check above miss the file.
             if (file.endsWith(FileNames.METADATA)
+                    || TopicIdFiles.isMarker(file)
                     || (FileNames.baseOffset(file, FileNames.LOG).isPresent() && disk.size(file) > 0)) {
                 return true;
             }
@@ -451,6 +461,34 @@ public final class FileLogDirectory implements LogDirectory {
             probe.troubled("cannot write its checkpoints: " + FileReason.of(e));
             throw new StorageFault("cannot write the checkpoints of " + root + ": " + FileReason.of(e), e);
         }
+    }
+
+    @Override
+    public void scrubFiles(FileCheck check, Pace pace) throws Pace.Stopped {
+        if (isOpenSinceStart(root)) {
+            offsets.scrub(check);
+        }
+        for (PartitionLog log : logs()) {
+            pace.spent(check.takeBytesRead());
+            if (log instanceof SegmentedLog segmented && isServing(log)) {
+                synchronized (monitor(log.name())) {
+                    if (isServing(log)) {
+                        TopicIdFiles.scrub(disk, directoryOf(log.name()), log.topicId(), check);
+                        segmented.removals().scrub(check);
+                        segmented.digests().scrub(check);
+                    }
+                }
+            }
+        }
+    }
+
+    private boolean isServing(PartitionLog log) {
+        return !closed.get() && !log.offline() && logs.get(log.name()) == log;
+    }
+
+    @Override
+    public boolean isOpenSinceStart(Path directory) {
+        return directory.equals(root) && !closed.get() && present();
     }
 
     @Override

@@ -1,7 +1,9 @@
 package io.kagami.log;
 
+import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskWatch;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.WatchedDisk;
 import java.io.IOException;
@@ -37,6 +39,7 @@ public final class LogDirectories implements LogDirectory {
     private final DiskWatch watch;
     private final InstantSource clock;
     private final Function<LogName, LogOptions> options;
+    private final Function<LogName, Optional<UUID>> hostedIds;
     private final int recoveryThreads;
     private final List<Slot> slots = new ArrayList<>();
     private final LogMoves moves;
@@ -48,6 +51,7 @@ public final class LogDirectories implements LogDirectory {
         private final List<FileLogDirectory> gone = new CopyOnWriteArrayList<>();
         private volatile FileLogDirectory directory;
         private volatile String reason;
+        private volatile boolean reopened;
         /** Logs that the directory had when it went away. */
         private volatile int lost;
 
@@ -62,7 +66,9 @@ public final class LogDirectories implements LogDirectory {
             DiskWatch watch,
             InstantSource clock,
             Function<LogName, LogOptions> options,
+            Function<LogName, Optional<UUID>> hostedIds,
             int recoveryThreads) {
+        this.hostedIds = hostedIds;
         this.disk = new WatchedDisk(disk, watch);
         this.watch = watch;
         this.clock = clock;
@@ -107,8 +113,20 @@ public final class LogDirectories implements LogDirectory {
             Function<LogName, LogOptions> options,
             InstantSource clock,
             int recoveryThreads) {
+        return open(disk, watch, paths, options, name -> Optional.empty(), clock, recoveryThreads);
+    }
+
+    /** @param hostedIds the topic id that a log had when the node last ran, for a partition directory that has lost its own */
+    public static LogDirectories open(
+            Disk disk,
+            DiskWatch watch,
+            List<Path> paths,
+            Function<LogName, LogOptions> options,
+            Function<LogName, Optional<UUID>> hostedIds,
+            InstantSource clock,
+            int recoveryThreads) {
         refuseIfOverlapping(paths);
-        LogDirectories all = new LogDirectories(disk, watch, clock, options, recoveryThreads);
+        LogDirectories all = new LogDirectories(disk, watch, clock, options, hostedIds, recoveryThreads);
         paths.forEach(path -> all.slots.add(new Slot(path, new UpkeepLoop(disk.threads(), all.slots.size()))));
         try {
             all.openAll();
@@ -173,7 +191,9 @@ public final class LogDirectories implements LogDirectory {
                 slots,
                 slot -> attempt(slot, () -> {
                     refuseIfNotMounted(slot, used);
-                    prepared.put(slot, FileLogDirectory.prepare(disk, slot.path, clock));
+                    prepared.put(
+                            slot,
+                            FileLogDirectory.prepare(disk, slot.path, clock).withHostedIds(hostedIds));
                 }));
         moves.settle(prepared.values(), prepared.size() == slots.size());
         Map<LogName, List<Path>> places = new HashMap<>();
@@ -400,6 +420,19 @@ public final class LogDirectories implements LogDirectory {
     }
 
     @Override
+    public void scrubFiles(FileCheck check, Pace pace) throws Pace.Stopped {
+        for (FileLogDirectory directory : open()) {
+            directory.scrubFiles(check, pace);
+        }
+    }
+
+    @Override
+    public boolean isOpenSinceStart(Path path) {
+        return open().stream().anyMatch(directory -> directory.isOpenSinceStart(path))
+                && slots.stream().noneMatch(slot -> slot.path.equals(path) && slot.reopened);
+    }
+
+    @Override
     public void flushDue(long nowMs) {
         open().forEach(directory -> directory.flushDue(nowMs));
     }
@@ -445,7 +478,9 @@ public final class LogDirectories implements LogDirectory {
 
     private void openAgain(Slot slot) {
         refuseIfNotMounted(slot, true);
-        FileLogDirectory directory = FileLogDirectory.prepare(disk, slot.path, clock);
+        FileLogDirectory directory =
+                FileLogDirectory.prepare(disk, slot.path, clock).withHostedIds(hostedIds);
+        slot.reopened = true;
         Map<LogName, String> refused = new HashMap<>();
         Set<LogName> found = directory.found();
         for (PartitionLog log : logs()) {

@@ -1,5 +1,7 @@
 package io.kagami.log;
 
+import io.kagami.log.clean.Pace;
+import io.kagami.log.disk.FileCheck;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.Collection;
@@ -97,6 +99,12 @@ public interface LogDirectory extends AutoCloseable {
      * throws {@link StorageFault} when the files of the directory itself cannot be written.
      */
     void checkpoint();
+
+    /** Rewrites the checkpoints and topic ids that differ from memory. Any thread; blocks. */
+    void scrubFiles(FileCheck check, Pace pace) throws Pace.Stopped;
+
+    /** Whether the directory has been online without interruption, so that it cannot have been exchanged for another one. */
+    boolean isOpenSinceStart(Path directory);
 
     /** Removes files of deleted logs, and of segments that were deleted long enough ago. Called now and then by housekeeping; what fails is tried again. */
     void removeDeleted();

@@ -490,7 +490,7 @@ final class LogLoader implements SegmentLoad.Sink {
 
     /** The history written at the last clean stop; empty when it is missing, corrupt or contradicts the batches. */
     private Optional<EpochHistory> readEpochs(long start, long end) throws IOException {
-        Optional<List<String>> lines = Checkpoint.readTable(disk, directory.resolve(FileNames.EPOCHS));
+        Optional<List<String>> lines = EpochCheckpoint.read(disk, directory);
         if (lines.isEmpty()) {
             return Optional.empty();
         }
@@ -523,9 +523,6 @@ final class LogLoader implements SegmentLoad.Sink {
         List<String> lines = epochs.entries().stream()
                 .map(entry -> entry.epoch() + " " + entry.startOffset())
                 .toList();
-        Path file = directory.resolve(FileNames.EPOCHS);
-        if (!Checkpoint.readTable(disk, file).equals(Optional.of(lines))) {
-            Checkpoint.writeTable(disk, file, lines);
-        }
+        EpochCheckpoint.write(disk, directory, lines);
     }
 }

@@ -103,7 +103,7 @@ final class LogMaker {
         SegmentedLog log = directory.empty(wanted);
         boolean done = false;
         try {
-            DirectoryNames.writeTopicId(disk, path, wanted.topicId());
+            TopicIdFiles.write(disk, path, wanted.topicId());
             log.onDirectoryFlushed();
             done = true;
             return log;

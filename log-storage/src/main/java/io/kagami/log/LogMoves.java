@@ -297,7 +297,7 @@ public final class LogMoves {
         Checkpoint.write(disk, FileNames.of(home, picture.endOffset(), FileNames.SNAPSHOT), picture.producers());
         move.copy.force();
         move.to.offsets().expect(log, directories.holding(log).offsets(), move.copy.endOffset());
-        DirectoryNames.writeTopicId(disk, home, log.topicId());
+        TopicIdFiles.write(disk, home, log.topicId());
     }
 
     /** Those of earlier offsets are for truncations only, and checked when they are read: nobody waits for them to be on disk. */

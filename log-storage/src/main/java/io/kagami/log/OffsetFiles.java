@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import io.kagami.log.OffsetJournal.Change;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.FileCheck;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -105,7 +106,8 @@ final class OffsetFiles implements RecoveryPoint.Written {
             unbrokenWhenLoaded.put(name, unbroken);
             recoveryPoints.put(name, point);
             startOffsets.put(name, log.recovery().startToWrite());
-            cleanedOffsets.remove(name); // worth a compaction from the beginning, and true whatever happens
+            // worth a compaction from the beginning, and true whatever happens
+            cleanedOffsets = without(List.of(name), CLEANED_OFFSETS, cleanedOffsets);
             unbrokenOffsets.put(name, unbroken);
             write(RECOVERY_POINTS, recoveryPoints);
             write(START_OFFSETS, startOffsets);
@@ -258,6 +260,23 @@ final class OffsetFiles implements RecoveryPoint.Written {
             write(ABORTED_COUNTS, aborted);
             abortedCounts = aborted;
         }
+    }
+
+    /** Merges the journal, and rewrites the tables that differ from memory. */
+    synchronized void scrub(FileCheck check) {
+        Path journalFile = root.resolve(OffsetJournal.FILE);
+        boolean damaged = journal.isDamaged(check);
+        if (!check.attempt(journalFile, this::mergeJournal)) {
+            return;
+        }
+        if (damaged) {
+            check.onRepaired(journalFile);
+        }
+        OffsetTable.scrub(disk, root.resolve(RECOVERY_POINTS), recoveryPoints, check);
+        OffsetTable.scrub(disk, root.resolve(START_OFFSETS), startOffsets, check);
+        OffsetTable.scrub(disk, root.resolve(CLEANED_OFFSETS), cleanedOffsets, check);
+        OffsetTable.scrub(disk, root.resolve(UNBROKEN_OFFSETS), unbrokenOffsets, check);
+        OffsetTable.scrub(disk, root.resolve(ABORTED_COUNTS), abortedCounts, check);
     }
 
     /** Not below its first segment, so that after a clean stop it is seen when that one is missing. */

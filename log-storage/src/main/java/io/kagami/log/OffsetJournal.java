@@ -1,15 +1,17 @@
 package io.kagami.log;
 
+import io.kagami.log.disk.CheckedText;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
+import io.kagami.log.disk.FileCheck;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.zip.CRC32C;
+import java.util.Optional;
 
 /** The changes of single entries that the checkpoint files of a log directory do not have yet. Guarded by {@link OffsetFiles}. */
 final class OffsetJournal {
@@ -19,9 +21,14 @@ final class OffsetJournal {
 
     private final Disk disk;
     private final Path path;
+
+    /** Never flushed, so it has a prefix of the journal. */
+    private final Path copy;
+
     private boolean mayExist;
     private boolean intact = true;
     private int bytes;
+    private int appendedChanges;
 
     /** @param table the name of a checkpoint file */
     record Change(String table, LogName log, long offset) {}
@@ -29,14 +36,26 @@ final class OffsetJournal {
     OffsetJournal(Disk disk, Path root) {
         this.disk = disk;
         this.path = root.resolve(FILE);
+        this.copy = Checkpoint.copyOf(path);
     }
 
     /** What a crash left, in order, up to the first line that is torn. */
     List<Change> recover() throws IOException {
-        mayExist = disk.exists(path);
+        mayExist = disk.exists(path) || disk.exists(copy);
         intact = !mayExist;
+        List<Change> changes = parse(Checkpoint.readText(disk, path));
+        List<Change> copied = parse(Checkpoint.readText(disk, copy));
+        return copied.size() > changes.size() ? copied : changes;
+    }
+
+    /** Whether the file lacks a change that was appended. */
+    boolean isDamaged(FileCheck check) {
+        return intact && parse(check.read(disk, path)).size() < appendedChanges;
+    }
+
+    private static List<Change> parse(Optional<String> text) {
         List<Change> changes = new ArrayList<>();
-        for (String line : Checkpoint.readText(disk, path).orElse("").lines().toList()) {
+        for (String line : text.orElse("").lines().toList()) {
             String[] fields = line.split(" ", -1);
             if (fields.length != 5 || !line.equals(withChecksum(line.substring(0, line.lastIndexOf(' '))))) {
                 break;
@@ -68,10 +87,14 @@ final class OffsetJournal {
             file.write(ByteBuffer.wrap(lines), bytes);
             file.force();
         }
+        try (DiskFile file = disk.open(copy)) {
+            file.write(ByteBuffer.wrap(lines), bytes);
+        }
         if (bytes == 0) {
             disk.forceDirectory(path.getParent());
         }
         bytes += lines.length;
+        appendedChanges += changes.size();
         intact = true;
     }
 
@@ -79,17 +102,19 @@ final class OffsetJournal {
     void delete() throws IOException {
         if (mayExist) {
             intact = false;
+            // A prefix that outlived the journal would undo the later changes.
+            disk.delete(copy);
+            disk.forceDirectory(path.getParent());
             disk.delete(path);
             disk.forceDirectory(path.getParent());
             mayExist = false;
             intact = true;
             bytes = 0;
+            appendedChanges = 0;
         }
     }
 
     private static String withChecksum(String entry) {
-        CRC32C crc = new CRC32C();
-        crc.update(entry.getBytes(StandardCharsets.UTF_8));
-        return entry + " " + Long.toHexString(crc.getValue());
+        return entry + " " + Long.toHexString(CheckedText.checksum(entry));
     }
 }

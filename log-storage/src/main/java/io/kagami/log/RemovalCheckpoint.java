@@ -1,7 +1,9 @@
 package io.kagami.log;
 
+import io.kagami.log.disk.CheckedText;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,7 +14,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps one log's {@link Removals} in its directory. The file is raised before a removal and lowered after a truncation, so a crash can
- * leave it too high, which costs a follower a needless copy, but never too low. Only {@link #reserve} may be called outside the writer.
+ * leave it too high, which costs a follower a needless copy, but never too low. Only {@link #reserve} and {@link #scrub} may be called outside the writer.
  */
 final class RemovalCheckpoint {
     static final long ABSENT = -1;
@@ -24,7 +26,7 @@ final class RemovalCheckpoint {
     private final Disk disk;
     private final Path directory;
     private volatile long stored;
-    private Removals current;
+    private volatile Removals current;
 
     /**
      * @param stored the result of {@link #read}
@@ -69,7 +71,8 @@ final class RemovalCheckpoint {
 
     /** The offset must have been reserved. */
     void onRemoved(long endOffset) {
-        current = new Removals(Math.max(current.endOffset(), endOffset), REVISIONS.incrementAndGet());
+        long removedEnd = Math.max(current.endOffset(), endOffset);
+        current = new Removals(removedEnd, REVISIONS.incrementAndGet());
     }
 
     /** @param endOffset the new log end, or 0 if the log was emptied */
@@ -92,12 +95,25 @@ final class RemovalCheckpoint {
         }
     }
 
+    synchronized void scrub(FileCheck check) {
+        Path file = directory.resolve(FileNames.REMOVALS);
+        if (stored != ABSENT) {
+            check.verifyWithCopy(disk, file, CheckedText.of(table(stored)), table(stored)::equals);
+        } else if (disk.exists(file) && check.attempt(file, () -> store(current.endOffset()))) {
+            check.onRepaired(file);
+        }
+    }
+
     private void store(long endOffset) throws IOException {
         write(directory, endOffset);
         stored = endOffset;
     }
 
     private void write(Path in, long endOffset) throws IOException {
-        Checkpoint.writeTable(disk, in.resolve(FileNames.REMOVALS), List.of(Long.toString(endOffset)));
+        Checkpoint.writeWithCopy(disk, in.resolve(FileNames.REMOVALS), CheckedText.of(table(endOffset)));
+    }
+
+    private static String table(long endOffset) {
+        return Checkpoint.table(List.of(Long.toString(endOffset)));
     }
 }

@@ -73,7 +73,7 @@ final class RepairCommit {
             log.integrity().orElseThrow().onSuspect();
             if (!chain.disk().exists(chain.directory())) {
                 chain.disk().createDirectory(chain.directory());
-                DirectoryNames.writeTopicId(chain.disk(), chain.directory(), log.topicId());
+                TopicIdFiles.write(chain.disk(), chain.directory(), log.topicId());
                 chain.disk().forceDirectory(chain.directory().getParent());
             }
             if (exam.segment() == chain.active()) {

@@ -150,9 +150,9 @@ class CompactionTest {
         long cleanedTo = compact().cleanedTo();
         directory.checkpoint();
         Path file = root.resolve(OffsetFiles.CLEANED_OFFSETS);
-        assertThat(file).hasContent("0\n1\norders 0 " + cleanedTo);
+        assertThat(file).content().endsWith("\norders 0 " + cleanedTo + "\n");
         log.truncateTo(11);
-        assertThat(file).hasContent("0\n1\norders 0 10"); // where the segment that was cut begins
+        assertThat(file).content().endsWith("\norders 0 10\n"); // where the segment that was cut begins
         assertThat(log.dirty(nowMs, Long.MAX_VALUE).orElseThrow().firstDirtyOffset())
                 .isEqualTo(log.view().endOffset());
         reopen();

@@ -56,7 +56,7 @@ class ManyLogsTest {
     }
 
     @Test
-    void aSmallLogHasTwoFilesAndThreeFsyncsFromCreationToShutdown() {
+    void aSmallLogHasThreeFilesAndThreeFsyncsFromCreationToShutdown() {
         try (FileLogDirectory directory = filled(10)) {
             directory.checkpoint();
             assertFsyncsPerLog(2);
@@ -68,7 +68,7 @@ class ManyLogsTest {
             assertFsyncsPerLog(1);
         }
         assertFsyncsPerLog(0);
-        assertThat(root.resolve("t-0").toFile().list()).hasSize(2);
+        assertThat(root.resolve("t-0").toFile().list()).hasSize(3);
         try (FileLogDirectory directory = open()) {
             assertThat(directory.stoppedCleanly(FIRST)).isTrue();
             LogView view = directory.get(FIRST).orElseThrow().view();
@@ -96,7 +96,7 @@ class ManyLogsTest {
             directory.logs().forEach(log -> log.deleteBelow(1));
             assertFsyncsPerLog(1);
             directory.logs().forEach(log -> log.truncateTo(2));
-            assertThat(disk.bytesWritten).hasValueLessThan(LOGS * 100);
+            assertThat(disk.bytesWritten).hasValueLessThan(LOGS * 200);
             OffsetFiles afterKill = new OffsetFiles(disk, root);
             assertThat(afterKill.startOffset(FIRST)).isEqualTo(1);
             assertThat(afterKill.recoveryPoint(FIRST)).isZero();

@@ -108,7 +108,8 @@ class StorageRulesTest {
         log.force();
         directory.checkpoint();
         cutPower(disk);
-        assertThat(Files.readString(root.resolve(OffsetFiles.RECOVERY_POINTS))).isEqualTo("0\n1\nt 0 12\n");
+        assertThat(Files.readString(root.resolve(OffsetFiles.RECOVERY_POINTS)))
+                .isEqualTo("0\n2\n(crc32c) 0 2732192972\nt 0 12\n");
     }
 
     @Test

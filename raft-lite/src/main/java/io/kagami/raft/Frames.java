@@ -120,6 +120,25 @@ final class Frames {
         return -1;
     }
 
+    /** Whether the file begins with these entries, intact. Further ones may follow. */
+    static boolean holds(byte[] file, long firstIndex, long lastIndex) {
+        if (file.length < FILE_HEADER_BYTES
+                || !fileHeader(firstIndex).equals(ByteBuffer.wrap(file, 0, FILE_HEADER_BYTES))) {
+            return false;
+        }
+        int position = FILE_HEADER_BYTES;
+        long next = firstIndex;
+        while (next <= lastIndex) {
+            Frame frame = read(file, position);
+            if (frame == null || frame.entries().get(0).index() != next) {
+                return false;
+            }
+            next += frame.entries().size();
+            position = frame.nextPosition();
+        }
+        return true;
+    }
+
     static int crc(byte[] bytes, int from, int length) {
         CRC32C crc = new CRC32C();
         crc.update(bytes, from, length);

@@ -24,30 +24,41 @@ final class LogFiles {
     private long outBytes;
     private long lastIndex;
 
+    /** The entries above the newest snapshot, for repairs. They share their bytes with the consensus. */
+    private final List<Entry> recent = new ArrayList<>();
+
     LogFiles(Disk disk, long fileBytesMax) {
         this.disk = disk;
         this.fileBytesMax = fileBytesMax;
     }
 
-    /** Reads all entries above the snapshot's index, cuts a torn tail, and leaves the last file open to append. */
-    List<Entry> load(long snapshotIndex) throws IOException {
+    static boolean owns(String name) {
+        return name.startsWith(PREFIX) && name.endsWith(SUFFIX);
+    }
+
+    /**
+     * Reads all entries above the snapshot's index, truncates a torn tail, and leaves the last file open to append.
+     *
+     * @param committed an index that the log is known to have reached
+     */
+    List<Entry> load(long snapshotIndex, long committed) throws IOException {
         for (String name : disk.list()) {
-            if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
+            if (owns(name)) {
                 files.put(indexIn(name), name);
             }
         }
-        removeUnbornLastFile();
+        removeUnbornLastFile(committed);
         List<Entry> entries = new ArrayList<>();
         lastIndex = snapshotIndex;
         Long first = files.floorKey(snapshotIndex + 1);
         if (first == null && !files.isEmpty()) {
-            throw new StoreFault(disk.describe(files.firstEntry().getValue()) + " begins at index " + files.firstKey()
+            throw new StoreDamaged(disk.describe(files.firstEntry().getValue()) + " begins at index " + files.firstKey()
                     + ", but the newest readable snapshot ends at " + snapshotIndex
-                    + ". Entries in between are missing. " + StoreFault.REMEDY);
+                    + ". Entries in between are missing.");
         }
         if (first != null) {
             for (long at : List.copyOf(files.tailMap(first, true).keySet())) {
-                readFile(at, at == files.lastKey(), entries, snapshotIndex);
+                readFile(at, at == files.lastKey(), entries, snapshotIndex, committed);
             }
         }
         if (out != null && lastIndex < snapshotIndex) {
@@ -56,7 +67,83 @@ final class LogFiles {
             out = null;
         }
         lastIndex = Math.max(lastIndex, snapshotIndex);
+        requireCommitted(lastIndex, committed);
+        recent.addAll(entries);
         return entries;
+    }
+
+    private void requireCommitted(long reached, long committed) {
+        if (reached < committed) {
+            throw new StoreDamaged(
+                    disk.describe(PREFIX + "*" + SUFFIX) + " is readable up to entry " + reached + ", but entry "
+                            + committed + " was committed.",
+                    " Without a backup, the only voter can continue without those changes if you delete "
+                            + disk.describe(CommitFile.NAME) + ".");
+        }
+    }
+
+    List<StoredFile> files() {
+        return files.keySet().stream().map(this::file).toList();
+    }
+
+    private StoredFile file(long first) {
+        long last = lastIndexInFileOf(first);
+        return new StoredFile(files.get(first), bytes -> Frames.holds(bytes, first, last));
+    }
+
+    private long lastIndexInFileOf(long index) {
+        Long next = files.higherKey(index);
+        return next == null ? lastIndex : next - 1;
+    }
+
+    long recentBytes() {
+        return recent.stream()
+                .mapToLong(entry -> 2L * Entry.HEADER_BYTES + entry.sizeInBytes())
+                .sum();
+    }
+
+    /** Whether the file that a truncation from this index would copy is damaged. */
+    boolean isDamagedAround(long index) {
+        Long first = files.floorKey(index);
+        return index <= lastIndex && first != null && !file(first).isIntactOn(disk);
+    }
+
+    /** Replaces each damaged file atomically. If one begins below the newest snapshot, which must be intact, the log then starts after that. */
+    void repair() throws IOException {
+        long snapshotIndex = lastIndex - recent.size();
+        for (long first : List.copyOf(files.descendingKeySet())) {
+            if (!file(first).isIntactOn(disk)) {
+                rewrite(Math.max(first, snapshotIndex + 1));
+                if (first <= snapshotIndex) {
+                    dropUpTo(snapshotIndex);
+                    return;
+                }
+            }
+        }
+    }
+
+    private void rewrite(long first) throws IOException {
+        long last = lastIndexInFileOf(first);
+        long bytes = Frames.FILE_HEADER_BYTES;
+        try (Disk.OutFile copy = disk.create(TEMPORARY)) {
+            copy.write(Frames.fileHeader(first));
+            for (Entry entry : recent) {
+                if (entry.index() >= first && entry.index() <= last) {
+                    ByteBuffer frame = Frames.frame(List.of(entry));
+                    bytes += frame.remaining();
+                    copy.write(frame);
+                }
+            }
+            copy.force();
+        }
+        disk.rename(TEMPORARY, name(first));
+        disk.forceDirectory();
+        files.put(first, name(first));
+        if (first == files.lastKey()) {
+            close();
+            out = disk.append(name(first), bytes);
+            outBytes = bytes;
+        }
     }
 
     /** Durable on return. */
@@ -72,6 +159,7 @@ final class LogFiles {
         out.write(frame);
         out.force();
         outBytes += bytes;
+        recent.addAll(entries);
         lastIndex = entries.get(entries.size() - 1).index();
     }
 
@@ -89,6 +177,7 @@ final class LogFiles {
             rewriteLastFileBelow(index);
         }
         lastIndex = index - 1;
+        recent.removeIf(entry -> entry.index() >= index);
     }
 
     /** The index may lie inside a frame whose earlier entries were acknowledged, so the file is replaced atomically. */
@@ -100,7 +189,7 @@ final class LogFiles {
         while (at < bytes.length) {
             Frames.Frame frame = Frames.read(bytes, at);
             if (frame == null) {
-                throw new StoreFault(disk.describe(name) + " is damaged at position " + at
+                throw new StoreDamaged(disk.describe(name) + " is damaged at position " + at
                         + ", although it was intact when it was written or loaded. Check the disk.");
             }
             kept = frame.entries().stream().filter(e -> e.index() < index).toList();
@@ -124,6 +213,7 @@ final class LogFiles {
 
     /** Continues the log after a durable snapshot that lies beyond its end, and deletes the earlier files. */
     void restartAfter(long snapshotIndex) throws IOException {
+        recent.clear();
         lastIndex = snapshotIndex;
         roll();
         dropUpTo(snapshotIndex);
@@ -133,19 +223,20 @@ final class LogFiles {
     void clear() throws IOException {
         close();
         for (String name : disk.list()) {
-            if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
+            if (owns(name)) {
                 disk.delete(name);
             }
         }
         files.clear();
+        recent.clear();
         lastIndex = 0;
     }
 
-    /** The next append begins a new file, so that the old ones can be deleted as a whole. */
-    void rollNext() throws IOException {
-        if (out != null && outBytes > Frames.FILE_HEADER_BYTES) {
-            out.close();
-            out = null;
+    /** Ends the current file, so that the old ones can be deleted as a whole. If the snapshot covers all of them, a load reads none. */
+    void onSnapshot(long index) throws IOException {
+        recent.removeIf(entry -> entry.index() <= index);
+        if (out == null || outBytes > Frames.FILE_HEADER_BYTES) {
+            roll();
         }
     }
 
@@ -171,7 +262,7 @@ final class LogFiles {
     private void roll() throws IOException {
         close();
         long first = lastIndex + 1;
-        String name = String.format("%s%020d%s", PREFIX, first, SUFFIX);
+        String name = name(first);
         out = disk.create(name);
         out.write(Frames.fileHeader(first));
         out.force();
@@ -181,7 +272,7 @@ final class LogFiles {
     }
 
     /** A crash while a file was created leaves one without a whole header; nothing in it was ever acknowledged. */
-    private void removeUnbornLastFile() throws IOException {
+    private void removeUnbornLastFile(long committed) throws IOException {
         if (files.isEmpty()) {
             return;
         }
@@ -194,6 +285,7 @@ final class LogFiles {
         if (intact >= 0) {
             throw damaged(name, 0, intact);
         }
+        requireCommitted(files.lastKey() - 1, committed);
         LOG.atWarn()
                 .addKeyValue("file", disk.describe(name))
                 .addKeyValue("bytes", bytes.length)
@@ -203,20 +295,21 @@ final class LogFiles {
         files.remove(files.lastKey());
     }
 
-    private void readFile(long firstIndex, boolean last, List<Entry> entries, long snapshotIndex) throws IOException {
+    private void readFile(long firstIndex, boolean last, List<Entry> entries, long snapshotIndex, long committed)
+            throws IOException {
         String name = files.get(firstIndex);
         byte[] bytes = disk.read(name);
         Long inHeader = Frames.firstIndex(bytes, disk.describe(name));
         if (inHeader == null || inHeader != firstIndex) {
-            throw new StoreFault(disk.describe(name)
+            throw new StoreDamaged(disk.describe(name)
                     + " is damaged at position 0: its header is not that of a log file that begins at index "
-                    + firstIndex + ". " + StoreFault.REMEDY);
+                    + firstIndex + ".");
         }
         long expected = firstIndex;
         boolean coveredBySnapshot = entries.isEmpty() && firstIndex <= snapshotIndex + 1;
         if (firstIndex != lastIndex + 1 && !coveredBySnapshot) {
-            throw new StoreFault(disk.describe(name) + " begins at index " + firstIndex
-                    + ", the file before it ends at " + lastIndex + ". " + StoreFault.REMEDY);
+            throw new StoreDamaged(disk.describe(name) + " begins at index " + firstIndex
+                    + ", the file before it ends at " + lastIndex + ".");
         }
         int at = Frames.FILE_HEADER_BYTES;
         while (at < bytes.length) {
@@ -226,8 +319,8 @@ final class LogFiles {
             }
             for (Entry entry : frame.entries()) {
                 if (entry.index() != expected) {
-                    throw new StoreFault(disk.describe(name) + " is damaged at position " + at + ": entry "
-                            + entry.index() + " stands where entry " + expected + " belongs. " + StoreFault.REMEDY);
+                    throw new StoreDamaged(disk.describe(name) + " is damaged at position " + at + ": entry "
+                            + entry.index() + " stands where entry " + expected + " belongs.");
                 }
                 expected++;
                 if (entry.index() > snapshotIndex) {
@@ -242,6 +335,7 @@ final class LogFiles {
             if (intact >= 0 || !last) {
                 throw damaged(name, at, intact);
             }
+            requireCommitted(Math.max(lastIndex, snapshotIndex), committed);
             LOG.atWarn()
                     .addKeyValue("file", disk.describe(name))
                     .addKeyValue("position", at)
@@ -256,11 +350,15 @@ final class LogFiles {
     }
 
     private StoreFault damaged(String name, int at, int intact) {
-        return new StoreFault(disk.describe(name) + " is damaged at position " + at
+        return new StoreDamaged(disk.describe(name) + " is damaged at position " + at
                 + (intact >= 0
                         ? "; intact entries follow at position " + intact + ", so this is no torn tail"
                         : "; newer log files follow, so this is no torn tail")
-                + ". Acknowledged entries would be lost. " + StoreFault.REMEDY);
+                + ". Acknowledged entries would be lost.");
+    }
+
+    private static String name(long firstIndex) {
+        return String.format("%s%020d%s", PREFIX, firstIndex, SUFFIX);
     }
 
     private static long indexIn(String name) {

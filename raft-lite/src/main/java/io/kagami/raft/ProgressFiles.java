@@ -5,7 +5,6 @@ import io.kagami.raft.core.Encoder;
 import io.kagami.raft.core.Progress;
 import io.kagami.raft.disk.Disk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import org.slf4j.Logger;
@@ -24,13 +23,14 @@ final class ProgressFiles {
     private static final Logger LOG = LoggerFactory.getLogger(ProgressFiles.class);
     static final String FLUSHED = "peers.raft";
     private static final String RECENT = "peers-recent.raft";
-    private static final String TEMPORARY = "peers.tmp";
     private static final int MAGIC = 0x4B525045;
     private static final int VERSION = 1;
 
     private final Disk disk;
+    private final SmallFiles files;
 
-    ProgressFiles(Disk disk) {
+    ProgressFiles(Disk disk, SmallFiles files) {
+        this.files = files;
         this.disk = disk;
     }
 
@@ -43,7 +43,7 @@ final class ProgressFiles {
                 continue;
             }
             try {
-                Decoder in = Decoder.checked(disk.read(name));
+                Decoder in = files.read(name);
                 Decoder.require(in.int32() == MAGIC && in.int16() == VERSION, "unknown format");
                 all.addAll(in.list(Progress::read));
             } catch (Decoder.Malformed e) {
@@ -55,15 +55,10 @@ final class ProgressFiles {
 
     void write(List<Progress> peers, boolean flush) throws IOException {
         Encoder content = new Encoder().int32(MAGIC).int16(VERSION).list(peers, Progress::write);
-        try (Disk.OutFile out = disk.create(flush ? TEMPORARY : RECENT)) {
-            out.write(ByteBuffer.wrap(content.toArrayWithChecksum()));
-            if (flush) {
-                out.force();
-            }
-        }
         if (flush) {
-            disk.rename(TEMPORARY, FLUSHED);
-            disk.forceDirectory();
+            files.replace(FLUSHED, content);
+        } else {
+            files.overwrite(RECENT, content);
         }
     }
 }

@@ -5,7 +5,6 @@ import io.kagami.raft.core.HardState;
 import io.kagami.raft.core.HardState.Seat;
 import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
-import io.kagami.raft.core.MembershipChange;
 import io.kagami.raft.core.Proposal;
 import io.kagami.raft.core.Snapshot;
 import io.kagami.raft.core.Succession;
@@ -49,13 +48,7 @@ public final class QuorumRecovery {
 
     /** The latest membership in the log, committed or not. */
     public Membership membership() {
-        Membership latest = stored.snapshot().map(Snapshot::membership).orElse(seat().founders());
-        for (Entry entry : stored.entries()) {
-            if (entry.kind() == Entry.Kind.MEMBERSHIP) {
-                latest = MembershipChange.of(entry).result();
-            }
-        }
-        return latest;
+        return stored.membership();
     }
 
     public long lastIndex() {
@@ -64,9 +57,7 @@ public final class QuorumRecovery {
 
     /** The term of the last entry. Among several survivors, the highest term and then the highest index mark the newest log. */
     public long lastTerm() {
-        return stored.entries().isEmpty()
-                ? stored.snapshot().map(Snapshot::term).orElse(0L)
-                : stored.entries().get(stored.entries().size() - 1).term();
+        return stored.lastTerm();
     }
 
     /** Applies the whole log. A member cannot know offline which entries were committed, and any of them may have been. */

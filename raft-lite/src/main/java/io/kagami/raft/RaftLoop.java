@@ -168,12 +168,31 @@ public final class RaftLoop implements Raft {
      * is fatal to the loop.
      */
     public CompletableFuture<Long> onLoop(Runnable task) {
-        CompletableFuture<Long> outcome = new CompletableFuture<>();
-        Runnable action = () -> {
+        return supply(() -> {
             task.run();
-            outcome.complete(replica.appliedIndex());
-        };
-        submit(new Input(Kind.TASK, 0, action, outcome));
+            return replica.appliedIndex();
+        });
+    }
+
+    /** See {@link RaftStore#files}. The caller reads them on its own thread. */
+    public CompletableFuture<List<StoredFile>> files() {
+        return supply(store::files);
+    }
+
+    /** See {@link RaftStore#repair}. */
+    public CompletableFuture<StoredFile.Outcome> repair(String file) {
+        return supply(() -> store.repair(file));
+    }
+
+    /** As {@link #close}. A sole voter first stores a snapshot, because no other node could repair its log at the next start. */
+    public void closeWithSnapshot() {
+        submit(new Input(Kind.TASK, 0, replica::snapshotIfSoleVoter, new CompletableFuture<>()));
+        close();
+    }
+
+    private <T> CompletableFuture<T> supply(Supplier<T> task) {
+        CompletableFuture<T> outcome = new CompletableFuture<>();
+        submit(new Input(Kind.TASK, 0, () -> outcome.complete(task.get()), outcome));
         return outcome;
     }
 

@@ -2,6 +2,8 @@ package io.kagami.raft;
 
 import io.kagami.raft.core.Entry;
 import io.kagami.raft.core.HardState;
+import io.kagami.raft.core.Membership;
+import io.kagami.raft.core.MembershipChange;
 import io.kagami.raft.core.Progress;
 import io.kagami.raft.core.Snapshot;
 import java.util.List;
@@ -13,7 +15,25 @@ import java.util.Optional;
  */
 public interface RaftStore extends AutoCloseable {
     /** @param entries above the snapshot, in order, without holes */
-    record Stored(HardState hardState, Optional<Snapshot> snapshot, List<Entry> entries) {}
+    record Stored(HardState hardState, Optional<Snapshot> snapshot, List<Entry> entries) {
+        /** The latest membership in a member's log, committed or not. */
+        Membership membership() {
+            Membership latest =
+                    snapshot.map(Snapshot::membership).orElse(hardState.seat().founders());
+            for (Entry entry : entries) {
+                if (entry.kind() == Entry.Kind.MEMBERSHIP) {
+                    latest = MembershipChange.of(entry).result();
+                }
+            }
+            return latest;
+        }
+
+        long lastTerm() {
+            return entries.isEmpty()
+                    ? snapshot.map(Snapshot::term).orElse(0L)
+                    : entries.get(entries.size() - 1).term();
+        }
+    }
 
     /** Reads everything; once, before any write. */
     Stored load();
@@ -38,6 +58,19 @@ public interface RaftStore extends AutoCloseable {
 
     /** Stores the progress of other members. Without {@code flush}, a power failure may undo the write. */
     void savePeers(List<Progress> peers, boolean flush);
+
+    /** Records what the node has applied, so that a later load can tell damage from a crash. A member must have stored those entries. */
+    default void saveApplied(long index, Membership membership) {}
+
+    /** The files that should exist. Does no I/O. */
+    default List<StoredFile> files() {
+        return List.of();
+    }
+
+    /** Rereads one of the {@link #files}. If it is damaged, all damaged files are rewritten from memory, or deleted if they are redundant. */
+    default StoredFile.Outcome repair(String name) {
+        return StoredFile.Outcome.INTACT;
+    }
 
     @Override
     void close();

@@ -77,6 +77,9 @@ public final class Replica {
     /** The applied membership at the end of the last {@link #work}. */
     private Membership announced;
 
+    /** The applied index that the store was last given in this seat. */
+    private long savedIndex = -1;
+
     private long tickAtMs;
     private String problem;
     private long problemMs;
@@ -221,6 +224,10 @@ public final class Replica {
         } else if (!leader.sameAs(config.self()) && currentTerm() == applied.term()) {
             proposer.forward(leader, applied.term());
         }
+        if (state.seat() != null && savedIndex != applied.index()) {
+            savedIndex = applied.index();
+            store.saveApplied(savedIndex, applied.membership());
+        }
         applied.endBatch();
         if (leading()) {
             feed.work();
@@ -233,6 +240,13 @@ public final class Replica {
         proposer.complete(quorum.problem());
         handover.complete(consensus);
         voterChanges.complete(leading() ? consensus.term() : -1);
+    }
+
+    /** Stores a snapshot if this is the only voter. Until its next entry, the store then survives the loss of any one file. */
+    void snapshotIfSoleVoter() {
+        if (leading() && membership().isSoleVoter(config.self())) {
+            store.saveSnapshot(applied.snapshot());
+        }
     }
 
     /** Call it every {@link KeepAlive#PERIOD_MS} on another thread than {@link #work}. */
@@ -299,6 +313,7 @@ public final class Replica {
 
     private void takeSeat(RaftStore.Stored stored) {
         state = stored.hardState();
+        savedIndex = -1;
         sequencer = null;
         feed = null;
         if (state.observer()) {

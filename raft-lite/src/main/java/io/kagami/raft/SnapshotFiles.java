@@ -7,8 +7,12 @@ import io.kagami.raft.core.Snapshot;
 import io.kagami.raft.disk.Disk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,15 +40,19 @@ final class SnapshotFiles {
     /** Readable ones, by index. */
     private final TreeMap<Long, String> files = new TreeMap<>();
 
+    private final Set<String> damagedAtLoad = new TreeSet<>();
+
+    /** Null if there is none. It shares its bytes with the consensus. */
+    private Snapshot newest;
+
     SnapshotFiles(Disk disk) {
         this.disk = disk;
     }
 
     /** The newest readable snapshot. */
     Optional<Snapshot> load() throws IOException {
-        Snapshot newest = null;
         for (String name : disk.list()) {
-            if (!name.startsWith(PREFIX) || !name.endsWith(SUFFIX)) {
+            if (!owns(name)) {
                 continue;
             }
             Snapshot snapshot = parse(disk.read(name), disk.describe(name));
@@ -52,6 +60,7 @@ final class SnapshotFiles {
                 LOG.atWarn()
                         .addKeyValue("file", disk.describe(name))
                         .log("a snapshot is damaged and not used; an older one and the log take its place");
+                damagedAtLoad.add(name);
                 continue;
             }
             files.put(snapshot.index(), name);
@@ -64,9 +73,14 @@ final class SnapshotFiles {
 
     /** Durable on return. */
     void save(Snapshot snapshot) throws IOException {
-        Encoder bytes = new Encoder().int32(MAGIC).int16(VERSION).int16(0);
+        Encoder bytes = new Encoder()
+                .int32(MAGIC)
+                .int16(snapshot.membership() == null ? 1 : VERSION)
+                .int16(0);
         bytes.int64(snapshot.index()).int64(snapshot.term());
-        snapshot.membership().write(bytes);
+        if (snapshot.membership() != null) {
+            snapshot.membership().write(bytes);
+        }
         bytes.bytes(snapshot.state());
         String name = String.format("%s%020d%s", PREFIX, snapshot.index(), SUFFIX);
         try (Disk.OutFile out = disk.create(TEMPORARY)) {
@@ -76,7 +90,41 @@ final class SnapshotFiles {
         disk.rename(TEMPORARY, name);
         disk.forceDirectory();
         files.put(snapshot.index(), name);
+        damagedAtLoad.remove(name);
+        newest = snapshot;
         keepNewest(KEPT);
+    }
+
+    static boolean owns(String name) {
+        return name.startsWith(PREFIX) && name.endsWith(SUFFIX);
+    }
+
+    List<StoredFile> files() {
+        return Stream.concat(files.values().stream(), damagedAtLoad.stream())
+                .map(name -> new StoredFile(name, SnapshotFiles::isIntact))
+                .toList();
+    }
+
+    long newestBytes() {
+        return newest == null ? 0 : newest.state().length;
+    }
+
+    /** Rewrites the newest snapshot if it is damaged. */
+    void repairNewest() throws IOException {
+        if (newest != null && !new StoredFile(files.get(newest.index()), SnapshotFiles::isIntact).isIntactOn(disk)) {
+            save(newest);
+        }
+    }
+
+    /** The newest snapshot and the log above it must be intact. */
+    void deleteDamaged() throws IOException {
+        for (StoredFile file : files()) {
+            if ((newest == null || !file.name().equals(files.get(newest.index()))) && !file.isIntactOn(disk)) {
+                disk.delete(file.name());
+                files.values().remove(file.name());
+                damagedAtLoad.remove(file.name());
+            }
+        }
     }
 
     void keepNewest(int count) throws IOException {
@@ -88,11 +136,13 @@ final class SnapshotFiles {
     /** Deletes every file, readable or not. The caller flushes the directory. */
     void clear() throws IOException {
         for (String name : disk.list()) {
-            if (name.startsWith(PREFIX) && name.endsWith(SUFFIX)) {
+            if (owns(name)) {
                 disk.delete(name);
             }
         }
         files.clear();
+        damagedAtLoad.clear();
+        newest = null;
     }
 
     /** Entries at and below this index are not needed even if the newest snapshot is lost; 0 while there is only one. */
@@ -100,15 +150,18 @@ final class SnapshotFiles {
         return files.size() < KEPT ? 0 : files.firstKey();
     }
 
-    private static Snapshot parse(byte[] file, String where) {
-        if (file.length < HEADER_BYTES + 4) {
-            return null;
-        }
+    private static boolean isIntact(byte[] file) {
         ByteBuffer in = ByteBuffer.wrap(file);
-        if (in.getInt(0) != MAGIC || in.getInt(file.length - 4) != Frames.crc(file, 0, file.length - 4)) {
+        return file.length >= HEADER_BYTES + 4
+                && in.getInt(0) == MAGIC
+                && in.getInt(file.length - 4) == Frames.crc(file, 0, file.length - 4);
+    }
+
+    private static Snapshot parse(byte[] file, String where) {
+        if (!isIntact(file)) {
             return null;
         }
-        short version = in.getShort(4);
+        short version = ByteBuffer.wrap(file).getShort(4);
         if (version != 1 && version != VERSION) {
             throw new StoreFault(where + " has format version " + version + ", this program reads " + VERSION
                     + ". It was written by a newer program: start that one.");

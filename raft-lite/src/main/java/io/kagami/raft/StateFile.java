@@ -7,8 +7,9 @@ import io.kagami.raft.core.Member;
 import io.kagami.raft.core.Membership;
 import io.kagami.raft.disk.Disk;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The {@link HardState} on disk. Both files are replaced atomically.
@@ -21,59 +22,80 @@ import java.util.Optional;
  *
  * In version 1, {@code state.raft} holds the term and the vote. In version 2 it only marks the version, with term 0 and vote -1, and
  * {@code group.raft} holds the state. The marker keeps its size because older releases check the size before the version. It is written
- * after the first {@code group.raft}, which is ignored until then.
+ * after the first {@code group.raft}, which is ignored while the marker has version 1.
  */
 final class StateFile {
     static final String NAME = "state.raft";
 
-    private static final String GROUP = "group.raft";
-    private static final String TEMPORARY = "state.tmp";
+    static final String GROUP = "group.raft";
+
+    private static final Logger LOG = LoggerFactory.getLogger(StateFile.class);
     private static final int STATE_MAGIC = 0x4B525354;
     private static final int GROUP_MAGIC = 0x4B524752;
     private static final int VERSION = 2;
 
     private final Disk disk;
+    private final SmallFiles files;
     private boolean marked;
 
-    StateFile(Disk disk) {
+    StateFile(Disk disk, SmallFiles files) {
+        this.files = files;
         this.disk = disk;
     }
 
     Optional<HardState> read() throws IOException {
-        if (!disk.list().contains(NAME)) {
+        boolean hasGroup = disk.list().contains(GROUP);
+        if (!hasGroup && !disk.list().contains(NAME)) {
             return Optional.empty();
         }
-        String name = NAME;
         try {
-            Decoder marker = Decoder.checked(disk.read(name));
-            if (version(marker, STATE_MAGIC, name) == 1) {
+            Decoder marker = files.read(NAME);
+            if (version(marker, STATE_MAGIC, NAME) == 1) {
                 return Optional.of(new HardState(marker.natural(), null, null));
             }
             marked = true;
-            name = GROUP;
-            Decoder.require(disk.list().contains(name), "the file is missing");
-            Decoder in = Decoder.checked(disk.read(name));
-            version(in, GROUP_MAGIC, name);
-            HardState state = new HardState(
-                    in.natural(),
-                    in.optional(Member::read),
-                    new HardState.Seat(in.node(), Membership.read(in), in.int64(), in.bool()));
+        } catch (Decoder.Malformed e) {
+            if (!hasGroup) {
+                throw damaged(NAME, e);
+            }
+            LOG.warn("{} will be rewritten: {}", disk.describe(NAME), e.getMessage());
+        }
+        try {
+            Decoder in = files.read(GROUP);
+            version(in, GROUP_MAGIC, GROUP);
+            HardState state = new HardState(in.natural(), in.optional(Member::read), readSeat(in));
             in.end();
+            mark();
             return Optional.of(state);
         } catch (Decoder.Malformed e) {
-            throw new StoreFault(disk.describe(name) + " is damaged: " + e.getMessage() + ". " + StoreFault.REMEDY, e);
+            throw damaged(GROUP, e);
         }
     }
 
     void write(HardState state) throws IOException {
-        HardState.Seat seat = state.seat();
         Encoder out = prefix(GROUP_MAGIC).int64(state.term()).optional(state.votedFor(), Member::write);
+        files.replace(GROUP, writeSeat(state.seat(), out));
+        mark();
+    }
+
+    static HardState.Seat readSeat(Decoder in) {
+        return new HardState.Seat(in.node(), Membership.read(in), in.int64(), in.bool());
+    }
+
+    static Encoder writeSeat(HardState.Seat seat, Encoder out) {
         seat.founders().write(out.node(seat.owner()));
-        replace(GROUP, out.int64(seat.generation()).bool(seat.member()));
+        return out.int64(seat.generation()).bool(seat.member());
+    }
+
+    private void mark() throws IOException {
         if (!marked) {
-            replace(NAME, prefix(STATE_MAGIC).int64(0).int32(-1));
+            files.replace(NAME, prefix(STATE_MAGIC).int64(0).int32(-1));
             marked = true;
         }
+    }
+
+    private StoreDamaged damaged(String name, Decoder.Malformed cause) {
+        return new StoreDamaged(disk.describe(name) + " is damaged: " + cause.getMessage() + ".");
     }
 
     private static Encoder prefix(int magic) {
@@ -89,14 +111,5 @@ final class StateFile {
                     + VERSION + ". It was written by a newer program: start that one.");
         }
         return version;
-    }
-
-    private void replace(String name, Encoder content) throws IOException {
-        try (Disk.OutFile out = disk.create(TEMPORARY)) {
-            out.write(ByteBuffer.wrap(content.toArrayWithChecksum()));
-            out.force();
-        }
-        disk.rename(TEMPORARY, name);
-        disk.forceDirectory();
     }
 }

@@ -158,10 +158,10 @@ class RaftLoopTest {
     void aStartThatFailsThrowsItsReason() {
         start(RaftLoopTest::never);
         loop.close();
-        disk.flip("state.raft", 9);
+        disk.flip("group.raft", 9);
         assertThatThrownBy(() -> start(RaftLoopTest::never))
                 .isInstanceOf(StoreFault.class)
-                .hasMessageContaining("state.raft");
+                .hasMessageContaining("group.raft");
     }
 
     @Test

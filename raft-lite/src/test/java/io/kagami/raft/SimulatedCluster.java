@@ -94,7 +94,7 @@ final class SimulatedCluster {
         /** As the broker does, takes the directory id from the store. */
         private void adoptStoredIdentity() {
             try {
-                new StateFile(disk)
+                new StateFile(disk, new SmallFiles(disk))
                         .read()
                         .map(HardState::seat)
                         .map(HardState.Seat::owner)

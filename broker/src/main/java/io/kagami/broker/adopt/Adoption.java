@@ -133,7 +133,7 @@ public final class Adoption {
     /** Does what is not done yet. */
     void finish(Journal journal) {
         // The adopted logs are this node's, whichever node used the directory before.
-        step("removing the directory's stamp", () -> disk.delete(target.resolve(StampFile.NAME)));
+        step("removing the directory's stamp", () -> StampFile.delete(disk, target));
         step("recording the shutdown state", () -> settleCleanMark(journal));
         for (Journal.Log log : journal.logs()) {
             step((journal.way() == Way.COPY ? "copying " : "taking ") + log.name(), () -> take(journal, log));

@@ -3,7 +3,6 @@ package io.kagami.broker.cluster;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.StoreFault;
-import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** Reads the metadata of a broker that does not run, without changing anything in its directory. */
@@ -12,8 +11,6 @@ public final class ClusterReader {
     static final String NOT_OFFLINE =
             "This node belongs to a cluster of several nodes, whose metadata can only be used while it runs."
                     + " Start the cluster and use Kafka's tools, for SCRAM credentials kafka-configs.sh as a super user that has a certificate or a PLAIN password.";
-
-    private static final String STATE = "state.raft";
 
     private ClusterReader() {}
 
@@ -26,7 +23,7 @@ public final class ClusterReader {
 
     /** Whether the directory holds the metadata of a Kagami. */
     public static boolean isMetadata(Path directory) {
-        return Files.exists(directory.resolve(STATE));
+        return FileRaftStore.belongsToGroup(directory);
     }
 
     /**

@@ -15,18 +15,20 @@ import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.broker.heap.HeapPlan;
+import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.DiskWatch;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.raft.FileRaftStore;
 import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
 import io.kagami.raft.QuorumRecovery;
-import io.kagami.raft.Raft;
 import io.kagami.raft.RaftConfig;
 import io.kagami.raft.RaftLoop;
 import io.kagami.raft.RaftStore;
 import io.kagami.raft.RolledBack;
+import io.kagami.raft.StoreDamaged;
 import io.kagami.raft.StoreFault;
 import io.kagami.raft.Superseded;
 import java.nio.file.Path;
@@ -53,9 +55,10 @@ public final class RaftCluster implements Cluster {
 
     private static final Pattern CLUSTER_ID = Pattern.compile("[a-zA-Z0-9_-]{1,64}");
     private static final int EXIT_CODE_AFTER_FAILURE = 1;
-    /** A start can meet a rollback and a recovery. */
-    private static final int START_ATTEMPTS_MAX = 3;
+    /** A start can meet damage, a rollback and a recovery. */
+    private static final int START_ATTEMPTS_MAX = 4;
 
+    private final Path directory;
     private final int nodeId;
     private final Uuid directoryId;
     private final QuorumLink link;
@@ -65,13 +68,20 @@ public final class RaftCluster implements Cluster {
     private final Consumer<Throwable> fatal;
     private final PartitionRoom room;
 
-    private volatile Raft raft;
+    private volatile RaftLoop raft;
     private volatile boolean failed;
     /** Completes with null when the start is over, or with the rollback or the recovery that has ended it. */
     private final CompletableFuture<StoreFault> startOutcome = new CompletableFuture<>();
 
     private RaftCluster(
-            int nodeId, Uuid directoryId, QuorumLink link, long session, Consumer<Throwable> fatal, int replicasMax) {
+            Path directory,
+            int nodeId,
+            Uuid directoryId,
+            QuorumLink link,
+            long session,
+            Consumer<Throwable> fatal,
+            int replicasMax) {
+        this.directory = directory;
         this.nodeId = nodeId;
         this.directoryId = directoryId;
         this.link = link;
@@ -136,6 +146,11 @@ public final class RaftCluster implements Cluster {
         for (int attempt = 1; ; attempt++) {
             try {
                 return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch, replicasMax);
+            } catch (StoreDamaged e) {
+                if (attempt == START_ATTEMPTS_MAX || link.equals(QuorumLink.OFFLINE) || !repair(directory)) {
+                    throw e;
+                }
+                LOG.warn("The metadata directory has been repaired. Check the disk. The damage was: {}", e.damage());
             } catch (RolledBack | Superseded e) {
                 // After a rollback, the store already holds a new identity, which has nothing to forget.
                 if (attempt == START_ATTEMPTS_MAX) {
@@ -147,12 +162,19 @@ public final class RaftCluster implements Cluster {
         }
     }
 
+    private static boolean repair(Path directory) {
+        try (FileRaftStore store = FileRaftStore.open(directory)) {
+            return store.repairForStart(Uuids.toJava(Platform.current().randomUuid()));
+        }
+    }
+
     /**
      * A node moves into a recovered quorum if it was named as a survivor, or if it has never learned its cluster id and so has no data. A node
      * that learns of the recovery after its start ends, and decides this at its next one.
      */
     private static void rejoin(Path directory, int nodeId, Superseded superseded) {
-        if (!superseded.survivor() && IdentityFile.read(directory, nodeId).clusterId() != null) {
+        Identity identity = IdentityFile.read(directory, nodeId);
+        if (!superseded.survivor() && (identity.clusterId() != null || identity.equals(Identity.UNKNOWN))) {
             throw superseded;
         }
         try (FileRaftStore store = FileRaftStore.open(directory)) {
@@ -179,6 +201,7 @@ public final class RaftCluster implements Cluster {
             throw e;
         }
         RaftCluster cluster = new RaftCluster(
+                directory,
                 nodeId,
                 identity.directoryId(),
                 link,
@@ -186,7 +209,7 @@ public final class RaftCluster implements Cluster {
                 fatal,
                 replicasMax);
         try {
-            cluster.join(directory, WatchedStore.of(store, directory, watch), identity, clusterIdOrNull);
+            cluster.join(WatchedStore.of(store, directory, watch), identity, clusterIdOrNull);
             if (!cluster.startOutcome.complete(null)) {
                 throw cluster.startOutcome.join();
             }
@@ -210,13 +233,14 @@ public final class RaftCluster implements Cluster {
                 .orElseGet(
                         () -> unused ? stored.directoryId() : Platform.current().randomUuid());
         Identity completed = new Identity(directoryId, stored.clusterId());
-        if (!completed.equals(stored)) {
+        // Beside a store, a file without a cluster id would pass for that of a node without data.
+        if (!completed.equals(stored) && (storeOwner.isEmpty() || !stored.equals(Identity.UNKNOWN))) {
             IdentityFile.write(directory, nodeId, completed);
         }
         return completed;
     }
 
-    private void join(Path directory, RaftStore store, Identity identity, String configured) {
+    private void join(RaftStore store, Identity identity, String configured) {
         String expected = configured != null ? configured : identity.clusterId();
         RaftConfig config = link.config(nodeId, Uuids.toJava(directoryId)).withClusterId(configured);
         boolean logLost = identity.clusterId() != null && !FileRaftStore.belongsToGroup(directory);
@@ -251,6 +275,12 @@ public final class RaftCluster implements Cluster {
 
     boolean failed() {
         return failed;
+    }
+
+    /** Verifies the Raft store and {@code meta.properties}, and repairs them from memory. Blocks. */
+    public void scrub(FileCheck check, Pace pace) throws Pace.Stopped {
+        IdentityFile.scrub(directory, nodeId, new Identity(directoryId, image().clusterId()), check);
+        new MetadataScrub(directory, raft).run(check, pace);
     }
 
     public Uuid directoryId() {
@@ -434,7 +464,9 @@ public final class RaftCluster implements Cluster {
     @Override
     public void close() {
         try (loop) {
-            if (raft != null) {
+            if (startOutcome.isDone() && !failed) {
+                raft.closeWithSnapshot();
+            } else if (raft != null) {
                 raft.close();
             }
         }

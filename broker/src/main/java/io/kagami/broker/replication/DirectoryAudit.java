@@ -12,6 +12,7 @@ import io.kagami.broker.core.replication.DirectoryStamp;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.PartitionLog;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileReason;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
@@ -124,6 +126,20 @@ final class DirectoryAudit {
             stamped = Set.copyOf(open.keySet());
         }
         return Set.copyOf(found.keySet());
+    }
+
+    /** Rewrites damaged stamps. A directory that may have been exchanged must not get the current stamp, and is left to {@link #run}. */
+    void scrub(FileCheck check) {
+        for (Path directory : new TreeSet<>(logs.byDirectory().keySet())) {
+            Optional<DirectoryStamp> expected = accepted.getOrDefault(directory, Optional.empty());
+            Optional<DirectoryStamp> found = file.readIfPossible(directory);
+            boolean same = found.isPresent()
+                    ? found.equals(expected)
+                    : logs.isOpenSinceStart(directory) && !file.isForeign(directory);
+            if (same) {
+                expected.ifPresent(stamp -> file.scrub(directory, stamp, check));
+            }
+        }
     }
 
     private Map<Path, Optional<DirectoryStamp>> readStamps(Set<Path> directories) {

@@ -5,6 +5,8 @@ import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.partition.DirectoryEvidence;
 import io.kagami.log.LogDirectory;
+import io.kagami.log.clean.Pace;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
@@ -79,6 +81,23 @@ public final class DirectoryAuditLoop implements DirectoryEvidence, AutoCloseabl
             });
         }
         return queuedStamp.thenAccept(directories -> {});
+    }
+
+    /** Blocks until the stamps have been verified. */
+    public void scrub(FileCheck check) throws Pace.Stopped {
+        try {
+            submit(() -> {
+                        audit.scrub(check);
+                        return Set.of();
+                    })
+                    .get();
+            return;
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        } catch (ExecutionException e) {
+            LOG.debug("The audit has ended", e);
+        }
+        throw new Pace.Stopped();
     }
 
     private CompletableFuture<Set<Path>> submit(Supplier<Set<Path>> task) {

@@ -5,6 +5,9 @@ import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.broker.partition.Replica;
+import io.kagami.log.disk.CheckedText;
+import io.kagami.log.disk.FileCheck;
+import io.kagami.log.disk.FileDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -15,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +38,8 @@ public final class ReplicationFiles {
     /** In the order of the replicas, which changes only when one is added or removed. */
     private List<Entry> written = List.of();
 
+    private long writtenIndex;
+
     public ReplicationFiles(Path directory) {
         this.directory = directory;
     }
@@ -45,7 +51,7 @@ public final class ReplicationFiles {
 
     /** To be called after all logs are flushed and closed. */
     public void markCleanShutdown(long brokerEpoch) throws IOException {
-        write(CLEAN_EPOCH, List.of(Long.toString(brokerEpoch)));
+        write(CLEAN_EPOCH, brokerEpoch + "\n");
     }
 
     /** Leaves out those that were stored before their topic was created: a mirror re-creates a topic with the same id. */
@@ -87,30 +93,49 @@ public final class ReplicationFiles {
             }
         }
         if (!now.equals(written)) {
-            write(
-                    WATERMARKS,
-                    now.stream()
-                            .map(each -> each.id().topicId() + " "
-                                    + each.id().partition() + " "
-                                    + each.watermarks().high() + " "
-                                    + each.watermarks().lastStable() + " " + index)
-                            .toList());
+            write(WATERMARKS, text(now, index));
             written = now;
+            writtenIndex = index;
         }
+    }
+
+    /** The epoch of the last shutdown is not checked, because it is obsolete once the node has registered. */
+    public synchronized void scrub(FileCheck check) {
+        if (!written.isEmpty()) {
+            String text = text(written, writtenIndex);
+            check.verify(
+                    new FileDisk(),
+                    directory.resolve(WATERMARKS),
+                    CheckedText.of(text),
+                    text::equals,
+                    () -> write(WATERMARKS, text));
+        }
+    }
+
+    private static String text(List<Entry> entries, long index) {
+        return entries.stream()
+                .map(each -> each.id().topicId() + " " + each.id().partition() + " "
+                        + each.watermarks().high() + " " + each.watermarks().lastStable() + " " + index + "\n")
+                .collect(Collectors.joining());
     }
 
     private <T> T read(String name, Function<List<String>, T> parser, T absent) {
         Path file = directory.resolve(name);
         try {
-            return Files.exists(file) ? parser.apply(Files.readAllLines(file)) : absent;
+            if (!Files.exists(file)) {
+                return absent;
+            }
+            String text = CheckedText.verify(Files.readString(file))
+                    .orElseThrow(() -> new IOException("its checksum is wrong"));
+            return parser.apply(text.lines().toList());
         } catch (IOException | IllegalArgumentException | IndexOutOfBoundsException e) {
             LOG.warn("Ignoring {}, which cannot be read: {}", file, e.toString());
             return absent;
         }
     }
 
-    private void write(String name, List<String> lines) throws IOException {
-        Path temporary = Files.write(directory.resolve(name + ".tmp"), lines);
+    private void write(String name, String text) throws IOException {
+        Path temporary = Files.writeString(directory.resolve(name + ".tmp"), CheckedText.of(text));
         Files.move(
                 temporary,
                 directory.resolve(name),

@@ -4,8 +4,10 @@ import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.replication.DirectoryStamp;
 import io.kagami.log.LogDirectories;
+import io.kagami.log.disk.CheckedText;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileReason;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -80,7 +82,7 @@ public final class StampFile {
         }
     }
 
-    private Optional<DirectoryStamp> readIfPossible(Path directory) {
+    Optional<DirectoryStamp> readIfPossible(Path directory) {
         try {
             return read(directory);
         } catch (IOException e) {
@@ -116,17 +118,28 @@ public final class StampFile {
 
     /** Atomic and durable. */
     void write(Path directory, DirectoryStamp stamp) throws IOException {
-        Checkpoint.writeText(
-                disk,
-                directory.resolve(NAME),
-                "version=1\ncluster.id=" + clusterId + "\nnode.id=" + nodeId + "\ndirectory.id=" + stamp.directoryId()
-                        + "\nstamp=" + stamp.value() + "\n");
+        Checkpoint.writeWithCopy(disk, directory.resolve(NAME), CheckedText.of(text(stamp)));
+    }
+
+    void scrub(Path directory, DirectoryStamp stamp, FileCheck check) {
+        check.verifyWithCopy(disk, directory.resolve(NAME), CheckedText.of(text(stamp)), text(stamp)::equals);
+    }
+
+    /** The caller flushes the directory. */
+    public static void delete(Disk disk, Path directory) throws IOException {
+        disk.delete(Checkpoint.copyOf(directory.resolve(NAME)));
+        disk.delete(directory.resolve(NAME));
+    }
+
+    private String text(DirectoryStamp stamp) {
+        return "version=1\ncluster.id=" + clusterId + "\nnode.id=" + nodeId + "\ndirectory.id=" + stamp.directoryId()
+                + "\nstamp=" + stamp.value() + "\n";
     }
 
     private Optional<Matcher> parse(Path directory) throws IOException {
-        return Checkpoint.readText(disk, directory.resolve(NAME))
+        return Checkpoint.read(disk, directory.resolve(NAME), text -> CheckedText.verify(text)
                 .map(CONTENT::matcher)
-                .filter(Matcher::matches);
+                .filter(Matcher::matches));
     }
 
     private boolean isOwn(Matcher content) {

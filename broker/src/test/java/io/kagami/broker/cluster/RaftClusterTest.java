@@ -18,6 +18,8 @@ import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.TestCluster;
+import io.kagami.log.clean.Pace;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
@@ -363,5 +365,41 @@ class RaftClusterTest {
                     .isNotEmpty()
                     .noneMatch(Thread::isDaemon);
         }
+    }
+
+    @Test
+    void theScrubRestoresEveryFileOfTheMetadataFromMemory() throws Exception {
+        createTopic("before", new Uuid(5, 1), null);
+        restart();
+        createTopic("after", new Uuid(5, 2), null);
+        FileCheck check = new FileCheck();
+        cluster.scrub(check, Pace.UNLIMITED);
+        assertThat(check.repaired()).isEmpty();
+        try (var files = Files.newDirectoryStream(directory, "*.{raft,properties}")) {
+            for (Path file : files) {
+                Files.delete(file);
+            }
+        }
+
+        cluster.scrub(check, Pace.UNLIMITED);
+
+        assertThat(check.repaired()).contains(directory.resolve("meta.properties"));
+        assertThat(ClusterReader.read(directory).topics()).containsOnlyKeys("before", "after");
+    }
+
+    @Test
+    void aCleanlyStoppedNodeStartsWithoutItsLogAndWithAFlippedIdentity() throws Exception {
+        createTopic("kept", new Uuid(5, 1), null);
+        cluster.close();
+        Path identity = directory.resolve("meta.properties");
+        String text = Files.readString(identity);
+        Files.writeString(identity, text.replace("node.id=1", "node.id=3"));
+        Files.delete(directory.resolve("log-00000000000000000001.raft"));
+        Files.delete(directory.resolve("state.raft"));
+
+        cluster = start(null);
+
+        assertThat(cluster.image().topics()).containsOnlyKeys("kept");
+        assertThat(identity).hasContent(text);
     }
 }

@@ -102,13 +102,35 @@ class VoterReplacementTest {
         return QuorumHealth.of(nodes.get(1));
     }
 
-    @Test
-    void aRolledBackNodeStartsUnderANewDirectoryIdAndVotesOnceItHasRegistered() throws IOException {
+    private void startAll() {
         VOTERS.keySet().stream()
                 .map(id -> CompletableFuture.runAsync(() -> register(start(id, "m" + id)), starts))
                 .toList()
                 .forEach(CompletableFuture::join);
         await(() -> health().failuresTolerated() == 1);
+    }
+
+    @Test
+    void aNodeWithADamagedLogSetsItAsideAndVotesAgain() throws IOException {
+        startAll();
+        nodes.get(3).close();
+        Path log = root.resolve("m3/log-00000000000000000001.raft");
+        byte[] bytes = Files.readAllBytes(log);
+        bytes[40] ^= 1;
+        Files.write(log, bytes);
+
+        RaftCluster repaired = start(3, "m3");
+        register(repaired);
+
+        await(() -> repaired.quorum().voter() && health().failuresTolerated() == 1);
+        assertThat(repaired.image().clusterId()).isEqualTo(nodes.get(1).image().clusterId());
+        assertThat(root.resolve("m3")).isDirectoryContaining("glob:**/log-*.damaged");
+        assertThat(fatal).isEmpty();
+    }
+
+    @Test
+    void aRolledBackNodeStartsUnderANewDirectoryIdAndVotesOnceItHasRegistered() throws IOException {
+        startAll();
         Uuid lost = nodes.get(3).directoryId();
         nodes.get(3).close();
         Files.createDirectory(root.resolve("copy"));

@@ -8,9 +8,12 @@ import io.kagami.broker.core.cluster.Incident;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.TestCluster;
+import io.kagami.broker.core.replication.DirectoryStamp;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
+import io.kagami.log.disk.Checkpoint;
+import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -187,8 +190,38 @@ class DirectoryAuditTest {
     }
 
     @Test
+    void aFlippedStampIsReadFromItsCopy() throws IOException {
+        start();
+        Path stamp = data.resolve(StampFile.NAME);
+        Files.writeString(stamp, Files.readString(stamp).replace("node.id=1", "node.id=3"));
+        file.refuseForeign(directories);
+        start();
+        assertThat(cluster.partition().lost()).isEmpty();
+    }
+
+    @Test
+    void theScrubRestoresALostStampButNeverRaisesAnOlderOne() throws IOException {
+        start();
+        DirectoryStamp older = file.read(data).orElseThrow();
+        try (LogDirectories logs = open()) {
+            DirectoryAudit audit = auditOf(logs, cluster::apply);
+            audit.run(Set.of(), true);
+            DirectoryStamp current = file.read(data).orElseThrow();
+            StampFile.delete(new FileDisk(), data);
+            FileCheck check = new FileCheck();
+            audit.scrub(check);
+            assertThat(check.repaired()).containsExactly(data.resolve(StampFile.NAME));
+            assertThat(file.read(data)).contains(current);
+            file.write(data, older);
+            audit.scrub(check);
+            assertThat(file.read(data)).contains(older);
+        }
+    }
+
+    @Test
     void aCorruptStampIsNoEvidence() throws IOException {
         start();
+        Files.delete(Checkpoint.copyOf(data.resolve(StampFile.NAME)));
         Files.writeString(data.resolve(StampFile.NAME), "version=1\n");
         start();
         assertThat(cluster.partition().lost()).containsExactly(1);

@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.log.disk.CheckedText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,5 +28,22 @@ class WatermarkCheckpointTest {
 
         assertThat(new ReplicationFiles(directory).watermarks(image))
                 .containsOnlyKeys(new PartitionId(id, 1), new PartitionId(id, 2));
+    }
+
+    @Test
+    void aFlippedDigitVoidsTheWatermarksAndTheCleanShutdown(@TempDir Path directory) throws IOException {
+        ReplicationFiles files = new ReplicationFiles(directory);
+        Path watermarks =
+                Files.writeString(directory.resolve("high-watermarks"), CheckedText.of(new Uuid(7, 1) + " 0 5 5 9\n"));
+        Path epoch = directory.resolve("clean-shutdown-epoch");
+        files.markCleanShutdown(4);
+        assertThat(files.watermarks(ClusterState.EMPTY)).hasSize(1);
+        assertThat(files.cleanEpoch()).isEqualTo(4);
+
+        Files.writeString(watermarks, Files.readString(watermarks).replace(" 5 5 ", " 7 5 "));
+        Files.writeString(epoch, Files.readString(epoch).replace("\n4", "\n5"));
+
+        assertThat(files.watermarks(ClusterState.EMPTY)).isEmpty();
+        assertThat(files.cleanEpoch()).isEqualTo(-1);
     }
 }

@@ -8,12 +8,17 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.SecureRandom;
 import java.util.Base64;
+import java.util.Collection;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.OptionalInt;
+import java.util.Set;
+import java.util.regex.Pattern;
 import javax.crypto.SecretKey;
 import javax.crypto.spec.SecretKeySpec;
 import org.slf4j.Logger;
@@ -23,9 +28,14 @@ import org.slf4j.LoggerFactory;
 final class KeyFile {
     private static final Logger LOG = LoggerFactory.getLogger(KeyFile.class);
     private static final int KEY_BYTES = 32;
+    private static final int REMEMBERED_KEYS_MAX = 64;
+    private static final Pattern KEY = Pattern.compile("[A-Za-z0-9+/]{43}=");
 
     private final Path path;
     private final MirrorCredentials.Membership membership;
+
+    /** The keys that the file has had, least recently read first. Guarded by itself. */
+    private final Set<SecretKey> remembered = new LinkedHashSet<>();
 
     KeyFile(Path path, MirrorCredentials.Membership membership) {
         this.path = path.toAbsolutePath();
@@ -48,12 +58,60 @@ final class KeyFile {
         } catch (IOException e) {
             throw fault("cannot be read (" + e + "); check its owner and permissions");
         }
-        if (lines.isEmpty() || !lines.stream().allMatch(line -> line.matches("[A-Za-z0-9+/]{43}="))) {
+        if (lines.isEmpty() || !lines.stream().allMatch(KEY.asMatchPredicate())) {
             throw fault("is damaged: each line must be " + KEY_BYTES + " bytes in Base64; restore it");
         }
-        return lines.stream()
+        List<SecretKey> keys = lines.stream()
                 .<SecretKey>map(line -> new SecretKeySpec(Base64.getDecoder().decode(line), "AES"))
                 .toList();
+        synchronized (remembered) {
+            keys.forEach(remembered::remove);
+            remembered.addAll(keys);
+            while (remembered.size() > REMEMBERED_KEYS_MAX) {
+                remembered.remove(remembered.iterator().next());
+            }
+        }
+        return keys;
+    }
+
+    /** Empty if the file is missing or damaged. */
+    List<SecretKey> keysIfReadable() {
+        try {
+            return keys();
+        } catch (SecurityFault e) {
+            LOG.debug("No key is available: {}", e.getMessage());
+            return List.of();
+        }
+    }
+
+    List<SecretKey> remembered() {
+        synchronized (remembered) {
+            return List.copyOf(remembered);
+        }
+    }
+
+    Path path() {
+        return path;
+    }
+
+    /** Atomically puts these keys before the lines that are still keys. A flipped key, which no other node has, then encrypts nothing. */
+    synchronized void restore(Collection<SecretKey> keys) throws IOException {
+        Set<String> lines = new LinkedHashSet<>();
+        keys.forEach(key -> lines.add(Base64.getEncoder().encodeToString(key.getEncoded())));
+        if (Files.exists(path)) {
+            Files.readAllLines(path, StandardCharsets.ISO_8859_1).stream()
+                    .map(String::strip)
+                    .filter(KEY.asMatchPredicate())
+                    .forEach(lines::add);
+        }
+        Path temporary = createTemporary();
+        try {
+            Files.write(temporary, lines, StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+            Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        } finally {
+            Files.deleteIfExists(temporary);
+        }
+        flushDirectory();
     }
 
     /** Refuses a missing file on a cluster: the other nodes could not decrypt with a key that this node creates. */
@@ -86,11 +144,7 @@ final class KeyFile {
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory);
         }
-        Path temporary = Files.createTempFile(
-                directory,
-                path.getFileName().toString(),
-                ".tmp",
-                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+        Path temporary = createTemporary();
         try {
             Files.writeString(
                     temporary,
@@ -105,7 +159,19 @@ final class KeyFile {
         } finally {
             Files.delete(temporary);
         }
-        try (FileChannel channel = FileChannel.open(directory)) {
+        flushDirectory();
+    }
+
+    private Path createTemporary() throws IOException {
+        return Files.createTempFile(
+                path.getParent(),
+                path.getFileName().toString(),
+                ".tmp",
+                PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    }
+
+    private void flushDirectory() throws IOException {
+        try (FileChannel channel = FileChannel.open(path.getParent())) {
             channel.force(true);
         }
     }

@@ -1,19 +1,23 @@
 package io.kagami.mirror.credentials;
 
+import io.kagami.log.disk.FileCheck;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityKeys;
 import io.kagami.protocol.security.SecurityPolicy;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.SecureRandom;
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.function.Predicate;
 import javax.crypto.AEADBadTagException;
 import javax.crypto.Cipher;
 import javax.crypto.SecretKey;
@@ -114,6 +118,43 @@ public final class MirrorCredentials {
                         .findFirst()
                         .orElseThrow(() -> keyFile.lacksKeyOf(key)));
         return configs;
+    }
+
+    /** Reads the key file, so that {@link #scrubKeys} can restore it even if this node never uses a secret. */
+    public void rememberKeys() {
+        keyFile.keysIfReadable();
+    }
+
+    /**
+     * Verifies that the key file decrypts every stored secret, and restores the missing keys that this process has seen.
+     *
+     * @param stored the configuration of each mirror
+     * @param ownDirectory a file elsewhere, or a link, is the operator's and is never changed
+     */
+    public void scrubKeys(Map<String, Map<String, String>> stored, Path ownDirectory, FileCheck check) {
+        List<Predicate<SecretKey>> secrets = new ArrayList<>();
+        stored.forEach((mirror, configs) -> configs.forEach((key, value) -> {
+            if (isEncrypted(key, value)) {
+                secrets.add(candidate -> decrypt(candidate, mirror, key, value).isPresent());
+            }
+        }));
+        List<SecretKey> present = keyFile.keysIfReadable();
+        secrets.removeIf(secret -> present.stream().anyMatch(secret));
+        if (secrets.isEmpty()) {
+            return;
+        }
+        Path file = keyFile.path();
+        List<SecretKey> missing = keyFile.remembered().stream()
+                .filter(key -> secrets.stream().anyMatch(secret -> secret.test(key)))
+                .toList();
+        boolean own = file.getParent().equals(ownDirectory.toAbsolutePath()) && !Files.isSymbolicLink(file);
+        boolean restored = own && !missing.isEmpty() && check.attempt(file, () -> keyFile.restore(missing));
+        if (restored && secrets.stream().allMatch(secret -> missing.stream().anyMatch(secret))) {
+            check.onRepaired(file);
+        } else {
+            check.onUnrepaired(
+                    file, "it lacks the key of a stored secret. Restore it, or set the mirrors' secrets again");
+        }
     }
 
     /** Empty if the value was not encrypted with this key for this mirror. */

@@ -1,0 +1,40 @@
+package io.kagami.log;
+
+import io.kagami.log.disk.CheckedText;
+import io.kagami.log.disk.Checkpoint;
+import io.kagami.log.disk.Disk;
+import io.kagami.log.segment.FileNames;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The leader epochs of a log at its last clean shutdown. Kafka's format has no place for a checksum, and the batches cannot confirm the epoch
+ * of an empty log or a start offset that was compacted away, so a copy with a checksum takes precedence.
+ */
+final class EpochCheckpoint {
+    private EpochCheckpoint() {}
+
+    static Optional<List<String>> read(Disk disk, Path directory) throws IOException {
+        Path file = directory.resolve(FileNames.EPOCHS);
+        // A small log without the file is shut down without one, so its copy could become outdated.
+        if (!disk.exists(file)) {
+            return Optional.empty();
+        }
+        Optional<List<String>> copied =
+                Checkpoint.readText(disk, Checkpoint.copyOf(file)).flatMap(Checkpoint::parseTable);
+        return copied.isPresent() ? copied : Checkpoint.readTable(disk, file);
+    }
+
+    /** Writes nothing if both files are current. */
+    static void write(Disk disk, Path directory, List<String> entries) throws IOException {
+        Path file = directory.resolve(FileNames.EPOCHS);
+        String text = Checkpoint.table(entries);
+        String copy = CheckedText.of(text);
+        if (!Checkpoint.readText(disk, file).equals(Optional.of(text))
+                || !Checkpoint.readText(disk, Checkpoint.copyOf(file)).equals(Optional.of(copy))) {
+            Checkpoint.writeWithCopy(disk, file, text, copy);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+package io.kagami.log;
+
+import io.kagami.log.disk.Checkpoint;
+import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.FileCheck;
+import io.kagami.log.segment.FileNames;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.Base64;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The topic id of a partition directory. It is in Kafka's {@code partition.metadata}, and in the name of an empty marker file, which takes
+ * precedence. The marker has no content that could be damaged, and the same fsync of the directory makes both durable.
+ */
+final class TopicIdFiles {
+    static final UUID UNKNOWN = new UUID(0, 0);
+
+    private static final Logger LOG = LoggerFactory.getLogger(TopicIdFiles.class);
+    private static final String SUFFIX = ".topic-id";
+    private static final Pattern MARKER =
+            Pattern.compile("(\\p{XDigit}{8}(?:-\\p{XDigit}{4}){3}-\\p{XDigit}{12})" + Pattern.quote(SUFFIX));
+    private static final Pattern LINE = Pattern.compile("(?m)^topic_id:\\s*([\\w-]{22})(?:==)?\\s*$");
+
+    private TopicIdFiles() {}
+
+    static void write(Disk disk, Path directory, UUID id) throws IOException {
+        disk.open(marker(directory, id)).close();
+        Checkpoint.writeText(disk, directory.resolve(FileNames.METADATA), text(id));
+    }
+
+    /** Empty if neither file has an id. */
+    static Optional<UUID> read(Disk disk, Path directory) throws IOException {
+        Path file = directory.resolve(FileNames.METADATA);
+        Optional<UUID> written = Checkpoint.readText(disk, file).flatMap(TopicIdFiles::parse);
+        if (written.isPresent() && disk.exists(marker(directory, written.get()))) {
+            return written;
+        }
+        for (Path child : disk.list(directory)) {
+            Matcher marker = MARKER.matcher(child.getFileName().toString());
+            if (marker.matches()) {
+                LOG.warn("{} is corrupt or missing, so the topic id is taken from {}", file, child.getFileName());
+                return Optional.of(UUID.fromString(marker.group(1)));
+            }
+        }
+        return written;
+    }
+
+    static boolean isMarker(Path file) {
+        return MARKER.matcher(file.getFileName().toString()).matches();
+    }
+
+    /** Also gives a log of Kafka or of an earlier format its marker. */
+    static void scrub(Disk disk, Path directory, UUID id, FileCheck check) {
+        if (id.equals(UNKNOWN)) {
+            return;
+        }
+        Path marker = marker(directory, id);
+        if (check.verify(
+                        disk,
+                        directory.resolve(FileNames.METADATA),
+                        text(id),
+                        text(id).strip()::equals,
+                        () -> write(disk, directory, id))
+                && !disk.exists(marker)) {
+            check.attempt(marker, () -> disk.open(marker).close());
+        }
+    }
+
+    private static Path marker(Path directory, UUID id) {
+        return directory.resolve(id + SUFFIX);
+    }
+
+    private static String text(UUID id) {
+        byte[] bytes = ByteBuffer.allocate(16)
+                .putLong(id.getMostSignificantBits())
+                .putLong(id.getLeastSignificantBits())
+                .array();
+        return "version: 0\ntopic_id: "
+                + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes) + "\n";
+    }
+
+    private static Optional<UUID> parse(String text) {
+        Matcher line = LINE.matcher(text);
+        if (!line.find()) {
+            return Optional.empty();
+        }
+        ByteBuffer bytes = ByteBuffer.wrap(Base64.getUrlDecoder().decode(line.group(1)));
+        return Optional.of(new UUID(bytes.getLong(), bytes.getLong()));
+    }
+}
