@@ -75,7 +75,9 @@ final class MutantCompiler {
         if (!matcher.find()) {
             throw new AssertionError("Update the mutant: " + edit.type() + " no longer contains " + edit.original());
         }
-        return matcher.replaceAll(Matcher.quoteReplacement(edit.replacement()));
+        // Newer compilers drop the lambdas behind a constant condition, and a redefined class must keep its methods.
+        String replacement = edit.replacement().replaceAll("\\b(true|false)\\b", "Boolean.valueOf($1).booleanValue()");
+        return matcher.replaceAll(Matcher.quoteReplacement(replacement));
     }
 
     private static String read(String type) {
