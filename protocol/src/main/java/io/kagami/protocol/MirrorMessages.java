@@ -808,6 +808,15 @@ public final class MirrorMessages {
         public boolean isSuspect() {
             return broker < 0;
         }
+
+        /** For a record that is still missing at the end of the source's log. */
+        public ReplicaFinding asFinding() {
+            return new ReplicaFinding(
+                    broker,
+                    true,
+                    offset,
+                    "the replica lacks this record, although no later record has replaced its key");
+        }
     }
 
     /** @param differs false if the replica could not be compared from this offset on */

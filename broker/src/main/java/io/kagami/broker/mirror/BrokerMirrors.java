@@ -22,7 +22,9 @@ import io.kagami.broker.mirror.ports.MirrorChanges;
 import io.kagami.broker.mirror.ports.SalvageLoop;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.state.StateStore;
+import io.kagami.broker.mirror.verify.FindingReview;
 import io.kagami.broker.mirror.verify.RecordVerifier;
+import io.kagami.broker.mirror.verify.VerifyFindings;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.ConfigAdmission;
@@ -79,6 +81,8 @@ public final class BrokerMirrors implements AutoCloseable {
     private final ClusterPushes pushes;
     private final Inspections inspections;
     private final RecordVerifier verifier;
+    private final VerifyFindings verifications;
+    private final FindingReview review;
     private final Supplier<EngineOptions> options;
     private volatile boolean closed;
 
@@ -124,6 +128,9 @@ public final class BrokerMirrors implements AutoCloseable {
         calls.serve(CoordinatorCalls.class, mirror -> engine.view(CoordinatorCalls.class, mirror));
         this.inspections = new Inspections(engine);
         this.verifier = new RecordVerifier(cluster, partitions, calls, inspections);
+        this.verifications = new VerifyFindings(node, verifier, ledger);
+        this.review = new FindingReview(node, ledger);
+        review.start();
     }
 
     /** Returns when the mirror state is loaded and the stopped topics are writable. After a timeout it returns anyway, and the mirrors start later. */
@@ -249,7 +256,7 @@ public final class BrokerMirrors implements AutoCloseable {
                         admission,
                         partitions::fullDisks,
                         nodes,
-                        verifier::verify),
+                        verifications::verify),
                 new LedgerHandler(cluster, ledger),
                 new StateHandler(cluster, states, local),
                 calls::handle);
@@ -263,6 +270,7 @@ public final class BrokerMirrors implements AutoCloseable {
         changes.close();
         salvage.close();
         pushes.close();
+        review.close();
         verifier.close();
         states.close();
         ledger.close();

@@ -149,11 +149,7 @@ final class PartitionProgress {
         List<ReplicaFinding> findings = new ArrayList<>(replicas);
         for (MissingRecord record : undecidedRecords() == 0 ? missing : List.<MissingRecord>of()) {
             if (!record.isSuspect() && findings.stream().noneMatch(found -> found.broker() == record.broker())) {
-                findings.add(new ReplicaFinding(
-                        record.broker(),
-                        true,
-                        record.offset(),
-                        "the replica lacks this record, although no later record has replaced its key"));
+                findings.add(record.asFinding());
             }
         }
         if (failure != null) {

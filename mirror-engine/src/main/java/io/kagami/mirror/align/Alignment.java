@@ -506,6 +506,7 @@ public final class Alignment {
                 attempt,
                 (at, common) -> recopyCheck.run(
                         new RecopyCheck.Log(part.id(), part.fetch().sourceKey().topicId(), at, common, stop),
+                        true,
                         reason -> {
                             if (run.current().getAsBoolean()) {
                                 reason.ifPresentOrElse(

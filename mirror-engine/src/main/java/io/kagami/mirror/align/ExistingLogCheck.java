@@ -147,9 +147,9 @@ final class ExistingLogCheck {
         open++;
         recopyCheck.run(
                 log,
+                restores(),
                 reason -> {
-                    reason.ifPresent(why ->
-                            recopies.add(new TruncationPreview.Recopy(log.id().partition(), why)));
+                    reason.ifPresent(why -> recopies.add(recopyCheck.range(log, why)));
                     finishedOne();
                 },
                 problem -> {

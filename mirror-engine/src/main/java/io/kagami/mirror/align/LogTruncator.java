@@ -285,9 +285,31 @@ final class LogTruncator {
                 current,
                 raised -> {
                     part.onEpochRaised();
+                    withdrawFindings(part, raised);
                     next.run();
                 },
                 failure -> retry.accept(Texts.reason(failure)));
+    }
+
+    /** Offsets that are copied again no longer differ. Mirroring does not wait for this, and a failure only leaves the findings open. */
+    private void withdrawFindings(PartitionAlignment part, Position log) {
+        long first =
+                Math.max(part.fetch().sourceStart(), mirror.leftOut(part.id()).endOffset());
+        long from = log.isEmpty() && log.endOffset() <= first ? 0 : log.endOffset();
+        mirror.onLoop(
+                mirror.ledger()
+                        .repaired(
+                                part.id().topicId(),
+                                part.id().partition(),
+                                finding -> finding.firstOffset() >= from,
+                                "they were truncated, and are copied again"),
+                done -> {},
+                failure -> LOG.atWarn()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("partition", part.id())
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log(
+                                "Failed to update the ledger after a truncation; if the check still names the partition, verify it"));
     }
 
     private CompletionStage<Void> rewind(PartitionAlignment part, Plan plan) {

@@ -12,6 +12,7 @@ import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.RecopyReason;
 import java.util.List;
 import java.util.Optional;
@@ -41,8 +42,47 @@ final class RecopyCheck {
         return Math.max(common.sourceStart(), mirror.leftOut(id).endOffset());
     }
 
-    /** @param failed gets the reason of a retriable failure */
-    void run(Log log, Consumer<Optional<RecopyReason>> then, Consumer<String> failed) {
+    /** The offsets that may differ for this reason. */
+    TruncationPreview.Recopy range(Log log, RecopyReason reason) {
+        long end = Math.min(
+                log.common().end(), reason == RecopyReason.DELETED ? log.at().startOffset() : Long.MAX_VALUE);
+        return new TruncationPreview.Recopy(
+                log.id().partition(), reason, firstOffset(mirror, log.id(), log.common()), end);
+    }
+
+    /**
+     * @param restores whether the ledger's findings count too, of which the log itself shows no trace
+     * @param failed gets the reason of a retriable failure
+     */
+    void run(Log log, boolean restores, Consumer<Optional<RecopyReason>> then, Consumer<String> failed) {
+        inspect(
+                log,
+                reason -> {
+                    if (reason.isEmpty() && restores) {
+                        checkLedger(log, then, failed);
+                    } else {
+                        then.accept(reason);
+                    }
+                },
+                failed);
+    }
+
+    private void checkLedger(Log log, Consumer<Optional<RecopyReason>> then, Consumer<String> failed) {
+        long first = firstOffset(mirror, log.id(), log.common());
+        mirror.whenDone(
+                mirror.ledger().defects(List.of(log.id().topicId())),
+                defects -> then.accept(defects.stream()
+                        .filter(entry -> entry.isFinding()
+                                && entry.partition() == log.id().partition()
+                                && entry.lastOffset() >= first
+                                && Math.max(first, entry.firstOffset())
+                                        < log.common().end())
+                        .findAny()
+                        .map(entry -> RecopyReason.RECORDED)),
+                failure -> failed.accept("the loss ledger cannot be read: " + Texts.reason(failure)));
+    }
+
+    private void inspect(Log log, Consumer<Optional<RecopyReason>> then, Consumer<String> failed) {
         long common = log.common().common();
         if (firstOffset(mirror, log.id(), log.common()) >= common) {
             then.accept(Optional.empty());

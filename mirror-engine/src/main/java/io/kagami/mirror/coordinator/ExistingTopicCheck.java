@@ -4,9 +4,11 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.Range;
@@ -20,6 +22,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
@@ -165,9 +169,32 @@ final class ExistingTopicCheck {
                     new TopicResult(topic.name(), (short) 0, "the existing topic would become read-only; " + loss));
             return;
         }
-        acls.afterRound(
-                List.of(topic.name()),
-                synced -> TopicLock.startWith(synced, mirror, topic.name(), report, this::store));
+        mirror.whenDone(
+                recordGaps(preview),
+                recorded -> acls.afterRound(
+                        List.of(topic.name()),
+                        synced -> TopicLock.startWith(synced, mirror, topic.name(), report, this::store)),
+                failure -> done.accept(TopicResults.failed(topic.name(), failure)));
+    }
+
+    /** This precedes the start, whose truncation removes the evidence. A restore copies these partitions again instead. */
+    private CompletionStage<Void> recordGaps(TruncationPreview preview) {
+        List<MirrorPartition> ids = mirror.partitionsOf(destination);
+        return CompletableFuture.allOf(preview.recopies().stream()
+                .filter(gap -> !permits.contains(Permit.RESTORE))
+                .map(gap -> ids.get(gap.partition())
+                        .ledgerEntry(
+                                mirror.executor().nowMs(),
+                                LedgerEntry.Kind.COPY_SUSPECT,
+                                gap.from(),
+                                gap.end() - 1,
+                                destination.desiredIndex(),
+                                -1,
+                                "the topic was started without a recopy, although "
+                                        + gap.reason().text(),
+                                null))
+                .map(entry -> mirror.ledger().addFinding(entry).toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new));
     }
 
     private void store(Consumer<TopicResult> then) {

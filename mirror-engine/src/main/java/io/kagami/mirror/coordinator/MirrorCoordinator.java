@@ -94,6 +94,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         discovery.run();
         receipts.begin();
         drainWatch.schedule();
+        Defects.review(mirror, leaders);
         syncs.begin();
         operations.resume();
         onMetadata();

@@ -63,6 +63,7 @@ final class ReadinessCheck {
     private Upstream upstream = Upstream.NONE;
     private Map<String, SourceGrowth.Growth> growths = Map.of();
     private boolean sourceRead;
+    private Defects defects = Defects.NONE;
 
     /** @throws Refused if a pattern is invalid */
     ReadinessCheck(
@@ -184,8 +185,22 @@ final class ReadinessCheck {
                 .unmirrored(selected, sourceTopics)
                 .forEach((topic, reason) ->
                         findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic, reason)));
-        syncs.compareGroups(
-                () -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses))));
+        readDefects(() -> syncs.compareGroups(
+                () -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses)))));
+    }
+
+    /** An unreadable ledger may hide a finding. */
+    private void readDefects(Runnable then) {
+        mirror.whenDone(
+                Defects.read(mirror, active),
+                found -> {
+                    defects = found;
+                    then.run();
+                },
+                failure -> {
+                    add(Severity.ERROR, "RECORDS", StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                    then.run();
+                });
     }
 
     /** A failover loses nothing more of a topic that the source has deleted, but all of one that it has created again. */
@@ -298,6 +313,9 @@ final class ReadinessCheck {
                                     .allMatch(part -> part.reportedPhase() == Phase.MIRRORING))) {
                 states.add(refusal, topic.name());
             }
+            defects.findings(topic.name(), statuses)
+                    .forEach(
+                            notice -> findings.add(new MirrorFinding(Severity.ERROR, "RECORDS", topic.name(), notice)));
             int onSource = source.partitions(topic.name());
             if (onSource > topic.partitions()) {
                 Notice counts = StatusCode.PARTITION_COUNT.of(onSource, topic.partitions());

@@ -193,7 +193,18 @@ final class Receipts {
         }
     }
 
+    /** A receipt is final, so it waits until the ledger can be read. */
     private void request(List<LocalTopic> topics) {
+        mirror.whenDone(Defects.read(mirror, topics), defects -> request(topics, defects), failure -> {
+            LOG.atInfo()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("reason", Texts.reason(failure))
+                    .log("Cannot read the ledger for the stop receipts; retrying");
+            mirror.executor().after(POLL_MS, () -> retain(topics, topic -> false));
+        });
+    }
+
+    private void request(List<LocalTopic> topics, Defects defects) {
         leaders.statuses(topics.stream().map(LocalTopic::name).toList(), STATUS_PATIENCE_MS, statuses -> {
             List<LocalTopic> writable = retain(
                     topics,
@@ -211,7 +222,8 @@ final class Receipts {
                                                 .size()
                                         == topic.partitions()),
                         reports,
-                        statuses);
+                        statuses,
+                        defects);
             });
         });
     }
@@ -228,7 +240,8 @@ final class Receipts {
         return parts.get(true);
     }
 
-    private void collect(List<LocalTopic> topics, Map<Uuid, List<StopReport>> reports, StatusSnapshot statuses) {
+    private void collect(
+            List<LocalTopic> topics, Map<Uuid, List<StopReport>> reports, StatusSnapshot statuses, Defects defects) {
         Map<MirrorPartition, StopFigures> figures = new HashMap<>();
         List<StopReport> unconfirmed = new ArrayList<>();
         for (LocalTopic topic : topics) {
@@ -249,7 +262,13 @@ final class Receipts {
                 ReceiptGroups groups = groups(offsets);
                 StartOffsets starts = LeftOutRanges.of(mirror, topic, statuses.of(topic.name()));
                 queued.add(new Draft(
-                        receipt(topic, reports.get(topic.topicId()), figures, starts, groups),
+                        receipt(
+                                topic,
+                                reports.get(topic.topicId()),
+                                figures,
+                                starts,
+                                groups,
+                                defects.differences(topic.name(), statuses)),
                         groups.bytes() + topic.partitions() * PARTITION_BYTES));
                 if (queued.size() == 1) {
                     mirror.executor().post(this::writeQueued);
@@ -332,7 +351,8 @@ final class Receipts {
             List<StopReport> all,
             Map<MirrorPartition, StopFigures> figures,
             StartOffsets starts,
-            ReceiptGroups groups) {
+            ReceiptGroups groups,
+            List<String> defects) {
         List<PartitionReceipt> partitions = new ArrayList<>();
         for (StopReport each : all) {
             LastPosition position = each.position();
@@ -369,7 +389,7 @@ final class Receipts {
                 topic.permits().contains(Permit.FORCE),
                 partitions,
                 groups.rows(),
-                differences(topic, starts),
+                differences(topic, starts, defects),
                 groups.omitted(),
                 offsetsAgeMs(List.of(topic)),
                 false);
@@ -400,8 +420,8 @@ final class Receipts {
     }
 
     /** What a receipt written now would name. */
-    List<String> differences(LocalTopic topic, StartOffsets starts) {
-        List<String> differences = new ArrayList<>();
+    List<String> differences(LocalTopic topic, StartOffsets starts, List<String> defects) {
+        List<String> differences = new ArrayList<>(defects);
         if (!starts.isEmpty()) {
             differences.add(starts.summary(mirror.compacted(topic.name())));
         }

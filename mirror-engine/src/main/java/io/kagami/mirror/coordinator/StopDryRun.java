@@ -33,6 +33,7 @@ final class StopDryRun {
     private final ForwardReports forwards;
     private final PendingStop stop;
     private boolean reporting;
+    private Defects defects = Defects.NONE;
 
     StopDryRun(
             MirrorContext mirror,
@@ -50,6 +51,19 @@ final class StopDryRun {
     }
 
     void start() {
+        mirror.whenDone(
+                Defects.read(mirror, stop.selection().topics()),
+                found -> {
+                    defects = found;
+                    readSource();
+                },
+                failure -> {
+                    stop.operation().warn(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                    readSource();
+                });
+    }
+
+    private void readSource() {
         TopicSelection selection = stop.selection();
         mirror.executor().after(SOURCE_TIMEOUT_MS, this::onUnreachable);
         source.metadata(
@@ -143,7 +157,8 @@ final class StopDryRun {
         if (offsetsAgeMs != null && !drain) {
             facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
         }
-        List<String> differences = receipts.differences(topic, LeftOutRanges.of(mirror, topic, parts));
+        List<String> differences = receipts.differences(
+                topic, LeftOutRanges.of(mirror, topic, parts), defects.differences(topic.name(), statuses));
         if (!differences.isEmpty()) {
             facts.add("as of the last sync" + (drain ? " (a drain syncs again)" : "") + ": "
                     + String.join("; ", differences));

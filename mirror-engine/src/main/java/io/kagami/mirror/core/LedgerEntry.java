@@ -43,8 +43,43 @@ public record LedgerEntry(
         GROUP_REWOUND,
         /** Of an entry before it: nothing was cut, the records are still here. */
         CUT_CALLED_OFF,
+        /** A start kept a log that a failover may have changed below its tail. The mark is the stop id. */
+        COPY_SUSPECT,
+        /** A verification found a difference that the replicas share. The mark is the topic's incarnation. */
+        COPY_DIFFERS,
+        /** A verification found a difference in one replica. The mark identifies the broker and what it had at the first offset. */
+        REPLICA_DIFFERS,
+        /** Of an entry before it: that finding no longer applies. */
+        REPAIRED,
         /** Records that only the target of a push had, saved before its topic was recreated. */
         TARGET_SALVAGED
+    }
+
+    /** Whether a command has found that the copy differs or may differ. Such an entry fails a check until it is repaired or acknowledged. */
+    public boolean isFinding() {
+        return kind == Kind.COPY_SUSPECT || kind == Kind.COPY_DIFFERS || kind == Kind.REPLICA_DIFFERS;
+    }
+
+    /** Whether it concerns offsets that the log still serves, so that a receipt must name it. */
+    public boolean isDefect() {
+        return isFinding() || kind == Kind.QUARANTINED || kind == Kind.COMPACTION_GAP;
+    }
+
+    /** What withdraws this finding. */
+    public LedgerEntry repaired(long nowMs, String how) {
+        return new LedgerEntry(
+                nowMs,
+                mirror,
+                topic,
+                topicId,
+                partition,
+                Kind.REPAIRED,
+                firstOffset,
+                lastOffset,
+                mark,
+                -1,
+                "the " + kind + " entry for these offsets no longer applies: " + how,
+                null);
     }
 
     /** What takes this entry back. */

@@ -10,6 +10,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /** What was lost, and what every stop left behind; append-only. Stages complete when the entry is on disk. */
@@ -19,6 +20,15 @@ public interface LossLedger {
 
     /** Says that the cut which an entry told of was not made. Should it be made later, it is told of again. */
     CompletionStage<Void> takeBack(LedgerEntry entry, long nowMs);
+
+    /** Adds a {@link LedgerEntry#isFinding finding} from any node, unless the ledger has it already. Before format version 8 it does nothing. */
+    CompletionStage<Void> addFinding(LedgerEntry finding);
+
+    /** Withdraws the partition's findings that match, also acknowledged ones. */
+    CompletionStage<Void> repaired(Uuid topicId, int partition, Predicate<LedgerEntry> which, String how);
+
+    /** The {@link LedgerEntry#isDefect defects} of these topics that are neither acknowledged nor withdrawn. */
+    CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds);
 
     /** One per (topic id, stop id); the stage completes with the one that counts, the first. */
     CompletionStage<Receipt> add(Receipt receipt);

@@ -55,12 +55,14 @@ public record TruncationPreview(
         }
     }
 
-    public record Recopy(int partition, RecopyReason reason) {}
+    /** The offsets [from, end) may differ. */
+    public record Recopy(int partition, RecopyReason reason, long from, long end) {}
 
     public enum RecopyReason {
         DELETED("mirrored records were deleted on the destination"),
         COMPACTED("compaction may have removed mirrored records on the destination"),
         TOMBSTONES_EXPIRED("the topic was stopped for longer than the source keeps tombstones"),
+        RECORDED("the loss ledger has an unacknowledged finding for it"),
         UNKNOWN("its leader found a difference");
 
         private final String text;

@@ -96,6 +96,8 @@ public enum Remedy {
     RESUME_OR_STOP("Resume it first, or use kagami mirrors failover, which does not wait"),
     RECOVER_OR_STOP("Recover it first, or use kagami mirrors failover, which does not wait"),
     RECOPY_TOPIC("To copy it again, run `kagami mirrors recover {mirror} --topics {topic} --recopy`"),
+    RECOPY_OR_ACKNOWLEDGE(
+            "Review `kagami ledger --mirror {mirror} --topics {topic}`, then accept the entries with --acknowledge, or use kagami mirrors recover with --recopy"),
     RESTORE_INSTEAD("To reset them, use kagami mirrors restore on the stopped topic instead of a start"),
     STOP_CONSUMERS("Stop them and wait for their session timeout, add them to groups.exclude, or use --force"),
     AWAIT_RESTORE(

@@ -280,6 +280,9 @@ public enum StatusCode {
     SYNC_FAILED("the last sync failed: {reason}"),
     SYNC_PENDING("the sync of {sync} has not completed yet"),
     LEDGER_ENTRIES("the loss ledger has {count} {kind}", Remedy.READ_LEDGER),
+    COPY_DEFECT(
+            "the copy differs or may differ from the source: the loss ledger has {kind} for partition {partitions}",
+            Remedy.RECOPY_OR_ACKNOWLEDGE),
     QUORUM_UNAVAILABLE("{reason}"),
     QUORUM_AT_RISK("{reason}"),
     NODE_UNCHECKED("its limits and logs were not checked: {reason}", Remedy.CHECK_NODE),

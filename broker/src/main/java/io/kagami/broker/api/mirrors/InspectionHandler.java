@@ -38,7 +38,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * PlanClusterMirror, CheckClusterMirror, VerifyMirrorTopics and VerifyMirrorRecords, version 0. VerifyMirrorTopics runs a round of each sync,
- * which can change group offsets, topic configs and ACLs on the destination. The others change nothing.
+ * which can change group offsets, topic configs and ACLs on the destination. VerifyMirrorRecords updates the findings in the ledger. The others change nothing.
  */
 public final class InspectionHandler {
     /** An internal topic that is created on first use, and the config that sets its replication factor. */

@@ -64,6 +64,10 @@ final class Acknowledgements {
         return subject != null && subject.mirror().equals(mirror) && !times.containsKey(id);
     }
 
+    synchronized boolean contains(Uuid id) {
+        return times.containsKey(id);
+    }
+
     synchronized LedgerEntryState state(Uuid id) {
         return new LedgerEntryState(id, times.getOrDefault(id, -1L));
     }

@@ -8,7 +8,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
-/** What brokers ask of the leader of {@code __mirror_ledger}. An entry is refused unless its sender leads the entry's partition. */
+/** What brokers ask of the leader of {@code __mirror_ledger}. An entry other than a finding is refused unless its sender leads the entry's partition. */
 public interface LedgerCalls {
     /** One entry or receipt, as JSON. */
     record Line(String mirror, String topic, String text) {}
@@ -25,6 +25,16 @@ public interface LedgerCalls {
     CompletionStage<String> addEntry(int sender, LedgerEntry entry);
 
     CompletionStage<Void> takeBack(int sender, LedgerEntry entry, long nowMs);
+
+    CompletionStage<Void> addFinding(LedgerEntry finding);
+
+    CompletionStage<Void> withdrawFindings(List<LedgerEntry> findings, String how);
+
+    /** Includes the acknowledged ones. */
+    CompletionStage<List<LedgerEntry>> findings(Uuid topicId, int partition);
+
+    /** See {@link io.kagami.mirror.ports.LossLedger#defects}. */
+    CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds);
 
     /** Takes the JSON of receipts by identity, and completes with the identities that already had another one. */
     CompletionStage<Set<String>> addReceipts(Map<String, String> receipts);

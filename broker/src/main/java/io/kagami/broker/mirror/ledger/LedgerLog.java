@@ -122,12 +122,18 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     private final class Index implements GroupCommit.Contents<Adds> {
         private Map<Uuid, Stored> offsets = new LinkedHashMap<>();
         private volatile Acknowledgements acknowledgements = new Acknowledgements();
+        private volatile DefectIndex defects = new DefectIndex(this::isAcknowledged);
         private Map<Counted, Long> counts = new HashMap<>();
         /** Number of entries by mirror and kind; any thread. */
         private volatile Map<Counted, Long> numbers = Map.of();
 
+        private boolean isAcknowledged(Uuid id) {
+            return acknowledgements.contains(id);
+        }
+
         @Override
         public void clear() {
+            defects = new DefectIndex(this::isAcknowledged);
             acknowledgements = new Acknowledgements();
             offsets = new LinkedHashMap<>();
             counts = new HashMap<>();
@@ -148,9 +154,11 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
         private void apply(long offset, Added added) {
             LedgerEntry entry = added.entryOrNull();
-            if (entry != null && entry.kind() == LedgerEntry.Kind.CUT_CALLED_OFF) {
+            if (entry != null
+                    && (entry.kind() == LedgerEntry.Kind.CUT_CALLED_OFF || entry.kind() == LedgerEntry.Kind.REPAIRED)) {
                 Stored withdrawn = offsets.remove(hash(added.identity()));
                 if (withdrawn != null) {
+                    defects.remove(withdrawn.entryIdOrNull(), entry.topicId(), entry.partition());
                     acknowledgements.onWithdrawn(withdrawn.entryIdOrNull());
                 }
                 counts.computeIfPresent(
@@ -161,6 +169,9 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                         added.entryIdOrNull(),
                         new Subject(entry.mirror(), entry.kind().name()));
                 counts.merge(new Counted(entry.mirror(), entry.kind()), 1L, Long::sum);
+                if (entry.isDefect()) {
+                    defects.add(added.entryIdOrNull(), entry);
+                }
             }
         }
 
@@ -321,6 +332,42 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             requireLeader(sender, entry);
             return adds.takeBack(LedgerJson.identity(entry), entry.calledOff(nowMs));
         });
+    }
+
+    @Override
+    public CompletionStage<Void> addFinding(LedgerEntry finding) {
+        return shards.get(0).submit(adds -> {
+            if (adds.index.defects.admits(finding)) {
+                adds.add(LedgerJson.identity(finding), LedgerJson.write(finding), finding);
+            }
+            return null;
+        });
+    }
+
+    @Override
+    public CompletionStage<Void> withdrawFindings(List<LedgerEntry> findings, String how) {
+        long nowMs = clock.millis();
+        return shards.get(0).submit(adds -> {
+            findings.forEach(finding -> adds.takeBack(LedgerJson.identity(finding), finding.repaired(nowMs, how)));
+            return null;
+        });
+    }
+
+    @Override
+    public CompletionStage<List<LedgerEntry>> findings(Uuid topicId, int partition) {
+        return loaded().thenApply(shard -> shard.contents().defects.findings(topicId, partition));
+    }
+
+    @Override
+    public CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds) {
+        return loaded().thenApply(shard -> shard.contents().defects.open(topicIds));
+    }
+
+    /** Empty unless this broker leads the ledger. It also releases the memory of deleted topics. */
+    List<LedgerEntry> openFindings() {
+        Optional<DefectIndex> defects = shards.find(0).filter(Shard::isLoaded).map(shard -> shard.contents().defects);
+        defects.ifPresent(index -> index.retain(id -> cluster.image().topic(id).isPresent()));
+        return defects.map(DefectIndex::openFindings).orElse(List.of());
     }
 
     /** Completes when the whole log is known to be committed. */

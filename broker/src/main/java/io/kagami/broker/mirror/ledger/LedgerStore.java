@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -148,6 +149,41 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     }
 
     @Override
+    public CompletionStage<Void> addFinding(LedgerEntry finding) {
+        return cluster.image().brokers().hasFormat8()
+                ? write(ledger -> ledger.addFinding(finding))
+                : CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletionStage<Void> repaired(Uuid topicId, int partition, Predicate<LedgerEntry> which, String how) {
+        return readIndex(ledger -> ledger.findings(topicId, partition)).thenCompose(findings -> {
+            List<LedgerEntry> repaired = findings.stream().filter(which).toList();
+            return repaired.isEmpty()
+                    ? CompletableFuture.completedFuture(null)
+                    : write(ledger -> ledger.withdrawFindings(repaired, how));
+        });
+    }
+
+    @Override
+    public CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds) {
+        return promptly(readIndex(ledger -> ledger.defects(topicIds)));
+    }
+
+    /** An earlier release does not know these calls. */
+    private CompletableFuture<List<LedgerEntry>> readIndex(
+            Function<LedgerCalls, CompletionStage<List<LedgerEntry>>> call) {
+        return topic.partitions() > 0 && cluster.image().brokers().hasFormat8()
+                ? router.call(0, call)
+                : CompletableFuture.completedFuture(List.of());
+    }
+
+    /** The unacknowledged findings of all topics, if this broker leads the ledger. */
+    public List<LedgerEntry> openFindings() {
+        return local.openFindings();
+    }
+
+    @Override
     public Map<LedgerEntry.Kind, Long> count(String mirror) {
         return counts.getOrDefault(mirror, Counts.NONE).entries();
     }
@@ -167,12 +203,15 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
         if (topic.partitions() == 0) {
             return CompletableFuture.completedFuture(null);
         }
-        return Tasks.orTimeout(router.call(0, ledger -> ledger.count(mirror)), COUNT_TIMEOUT_MS)
+        return promptly(router.call(0, ledger -> ledger.count(mirror))).thenAccept(found -> counts.put(mirror, found));
+    }
+
+    private <T> CompletionStage<T> promptly(CompletableFuture<T> call) {
+        return Tasks.orTimeout(call, COUNT_TIMEOUT_MS)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
                         failure instanceof TimeoutException
                                 ? new TimeoutException("the leader of " + topic.name() + " does not respond")
-                                : failure))
-                .thenAccept(found -> counts.put(mirror, found));
+                                : failure));
     }
 
     public CompletionStage<Page> read(long fromOffset, boolean receipts) {

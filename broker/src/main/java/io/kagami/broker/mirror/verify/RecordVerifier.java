@@ -48,7 +48,7 @@ import org.apache.kafka.common.protocol.Errors;
  * if their digest differs from the leader's. It keeps nothing between requests. Thread-safe.
  */
 public final class RecordVerifier implements AutoCloseable {
-    private static final int CHUNK_BYTES_MAX = 4 << 20;
+    static final int CHUNK_BYTES_MAX = 4 << 20;
 
     /** Bounds the memory of all verifications on this broker. */
     private static final int STEPS_AT_ONCE = 8;

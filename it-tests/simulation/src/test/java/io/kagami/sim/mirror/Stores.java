@@ -16,11 +16,13 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.sim.mirror.ReplicaLog.Stored;
 import io.kagami.sim.world.Invariant;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
@@ -50,7 +52,7 @@ public final class Stores {
         final Map<StoreKey, LastPosition> positions = new LinkedHashMap<>();
         final Map<String, LedgerEntry> entries = new LinkedHashMap<>();
         final Map<At, Map<String, GroupRecord.Commit>> offsets = new LinkedHashMap<>();
-        final Set<List<?>> receipts = new HashSet<>();
+        final Map<List<?>, Receipt> receipts = new HashMap<>();
         final Set<StoreKey.OfSynced> groupRows = new HashSet<>();
         ReplicaLog log;
         int truncations;
@@ -100,6 +102,8 @@ public final class Stores {
         return ledger(topicId, partition).stream()
                 .anyMatch(entry -> entry.kind() != LedgerEntry.Kind.GROUP_REWOUND
                         && entry.kind() != LedgerEntry.Kind.CUT_CALLED_OFF
+                        && entry.kind() != LedgerEntry.Kind.REPAIRED
+                        && !entry.isFinding()
                         && entry.firstOffset() <= first
                         && entry.lastOffset() >= first
                         && (entry.kind() != LedgerEntry.Kind.QUARANTINED || entry.salvaged() != null)
@@ -108,8 +112,14 @@ public final class Stores {
 
     /** Whether the topic's last stop has its receipt. */
     public boolean hasReceipt(TopicImage topic) {
+        return receipt(topic).isPresent();
+    }
+
+    public Optional<Receipt> receipt(TopicImage topic) {
         return shards.values().stream()
-                .anyMatch(shard -> shard.receipts.contains(List.of(topic.id(), topic.desiredIndex())));
+                .map(shard -> shard.receipts.get(List.of(topic.id(), topic.desiredIndex())))
+                .filter(Objects::nonNull)
+                .findAny();
     }
 
     /** What the mirrors have stored about groups. */
@@ -196,7 +206,7 @@ public final class Stores {
             shard.entries.put(identity, LedgerJson.readEntry(Utils.utf8(row.value())));
         } else {
             Receipt receipt = LedgerJson.readReceipt(Utils.utf8(row.value()));
-            if (shard.receipts.add(List.of(receipt.topicId(), receipt.stopId())) && judge) {
+            if (shard.receipts.putIfAbsent(List.of(receipt.topicId(), receipt.stopId()), receipt) == null && judge) {
                 auditor.received(receipt);
             }
         }

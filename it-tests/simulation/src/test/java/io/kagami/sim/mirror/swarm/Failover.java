@@ -1,7 +1,9 @@
 package io.kagami.sim.mirror.swarm;
 
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.sim.client.RequestFailed;
@@ -52,12 +54,25 @@ final class Failover {
             case LOST_MAJORITY -> loseMajority();
         }
         List<TopicImage> topics = run.topics();
+        long requestedAtMs = world.nowMs();
         stop(topics, Invariant.FAILOVER, Permit.FORCE);
+        topics.stream().filter(TopicImage::mirrored).forEach(topic -> requireStatedWindow(topic.name(), requestedAtMs));
         if (handicap == Mix.Handicap.FULL_DISKS) {
             nodes.forEach(node -> node.data().volume().capacity(Drive.CAPACITY_BYTES));
         }
         use(topics, Invariant.FAILOVER);
         run.outcomes.accept(Outcome.DISASTER_FAILOVER);
+    }
+
+    /** Applications get every record that is older than the receipt's period of loss, whichever leader or coordinator has measured it. */
+    private void requireStatedWindow(String name, long requestedAtMs) {
+        TopicImage topic = world.topic(name);
+        world.auditor
+                .stores()
+                .receipt(topic)
+                .map(FailoverLosses::of)
+                .filter(loss -> loss.windowMs() >= 0)
+                .ifPresent(loss -> world.auditor.claims().checkLoss(topic, requestedAtMs - loss.windowMs()));
     }
 
     private void loseMajority() {
@@ -96,13 +111,30 @@ final class Failover {
         List<TopicImage> topics = run.topics().stream()
                 .filter(topic -> topic.mirrored() || !kinds.contains("STOPPED"))
                 .toList();
+        world.auditor.require(
+                world.ledger().stream().noneMatch(this::isOpenFinding),
+                Invariant.READINESS,
+                () -> "The check passes despite " + world.ledger());
         stop(topics, Invariant.READINESS);
         long lagMs = ((Number) check.json().get("lagMs")).longValue();
-        topics.forEach(topic ->
-                world.auditor.claims().checkLoss(world.topic(topic.name()), checkedAtMs - Math.max(lagMs, IDLE_MS)));
+        topics.stream()
+                .filter(topic -> world.source.topics.containsKey(topic.name()) || !kinds.contains("DELETED"))
+                .forEach(topic -> world.auditor
+                        .claims()
+                        .checkLoss(world.topic(topic.name()), checkedAtMs - Math.max(lagMs, IDLE_MS)));
         use(topics, Invariant.READINESS);
         run.outcomes.accept(Outcome.CHECKED_FAILOVER);
         return true;
+    }
+
+    private boolean isOpenFinding(LedgerEntry entry) {
+        TopicImage topic = world.topic(entry.topic());
+        return entry.isFinding()
+                && topic != null
+                && topic.mirrored()
+                && topic.id().equals(entry.topicId())
+                && entry.lastOffset()
+                        >= world.log(entry.topic(), entry.partition()).start();
     }
 
     /** If the check passes, every in-sync replica has what the source had before the stated lag, because any of them may be elected. */
