@@ -191,6 +191,20 @@ class KnownFindingsTest {
         });
     }
 
+    @Test
+    void aDifferenceOfOneReplicaIsRecordedAndWithdrawnWithoutTheSource() {
+        simulate(3, Map.of(), () -> {
+            overwriteFirstBatch(
+                    world.world.node(world.leader("t0", 0).id() % 3 + 1),
+                    toggle(sourceBatch(0).clone()));
+            assertThat(verify(0)).isEqualTo(1);
+            world.source.stopAll();
+            assertThat(reported()).containsExactly(Kind.REPLICA_DIFFERS);
+            world.run(12_000);
+            assertThat(reported()).isEmpty();
+        });
+    }
+
     private static void overwriteFirstBatch(Node node, byte[] batch) {
         Path segment = node.machine().files().getPath(Node.DATA, "t0-0", "00000000000000000000.log");
         node.process().call(() -> {
