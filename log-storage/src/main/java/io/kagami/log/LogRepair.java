@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * files, patches the damaged batches, or copies whole segments from one donor.
  *
  * <p>Replicas compact at their own times. A patch could therefore bring back a record whose tombstone this log has removed, or lack a tombstone
- * whose record this log still has. Unless it reproduces the segment's checksum, a compacted log copies everything that either removal affects.
+ * whose record this log still has. A patch that does not reproduce the segment's checksum is therefore the last resort, after a copy of
+ * everything that either removal affects.
  */
 final class LogRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
@@ -56,7 +57,7 @@ final class LogRepair {
         this.donors = donors;
         this.pace = pace;
         this.writer = writer;
-        this.commit = new RepairCommit(log, writer);
+        this.commit = new RepairCommit(log, writer, pace);
     }
 
     LogIntegrity.Result result() {
@@ -78,7 +79,8 @@ final class LogRepair {
 
     void run(long offset) throws IOException, Pace.Stopped {
         Examination exam = examine(offset);
-        if (exam.digestDiffers() && correctHeader(exam)) {
+        boolean corrected = exam.digestDiffers() && correctHeader(exam);
+        if (corrected) {
             repaired++;
             exam = examine(offset);
         }
@@ -86,8 +88,9 @@ final class LogRepair {
         Refill probe = refill(holes.isEmpty() ? List.of() : reliableDonors());
         boolean fillable = offersAny(probe, holes);
         // A crash after a swap leaves a pending range without placeholders, and snapshots that predate the swap.
-        boolean interrupted = holes.isEmpty() && exam.knownRanges().stream().anyMatch(DamagedRange::isPending);
-        if (exam.isIntact() && !fillable && !interrupted) {
+        boolean stale =
+                holes.isEmpty() && (corrected || exam.knownRanges().stream().anyMatch(DamagedRange::isPending));
+        if (exam.isIntact() && !fillable && !stale) {
             commit.keep(exam, settle(exam, holes, mustWait(probe)));
             return;
         }
@@ -95,8 +98,8 @@ final class LogRepair {
             exam = examine(offset);
         }
         if (exam.batchesIntact() && !fillable) {
-            commit.rebuild(exam, settle(exam, holes, mustWait(probe)), interrupted);
-            rebuilt++;
+            commit.rebuild(exam, settle(exam, holes, mustWait(probe)), stale);
+            rebuilt += corrected ? 0 : 1;
             LOG.atWarn().addKeyValue("segment", exam.segment().path()).log("Rebuilt the derived files of a segment");
         } else {
             replaceBatches(exam);
@@ -119,17 +122,12 @@ final class LogRepair {
     }
 
     private void replaceBatches(Examination exam) throws IOException, Pace.Stopped {
-        boolean preferCopy = isCompacted() || exam.headersInDoubt();
-        List<Donor> all = donors.get();
-        List<Donor> reliable = reliableDonors();
-        boolean mayBeExact = exam.expected().digest().isPresent()
-                && exam.survey().has(Kind.DAMAGED)
-                && !exam.survey().has(Kind.PLACEHOLDER);
-        if (mayBeExact && (preferCopy || reliable.size() < all.size()) && patchExactly(exam, all)) {
+        if (mayBeExact(exam) && patchExactly(exam, donors.get())) {
             return;
         }
+        List<Donor> reliable = reliableDonors();
         boolean copyMayFollow = false;
-        for (Donor donor : preferCopy ? reliable : List.<Donor>of()) {
+        for (Donor donor : reliable) {
             Refill refill = refill(List.of(donor));
             if (copy(exam, refill)) {
                 return;
@@ -142,6 +140,12 @@ final class LogRepair {
         }
     }
 
+    private static boolean mayBeExact(Examination exam) {
+        return exam.expected().digest().isPresent()
+                && exam.survey().has(Kind.DAMAGED)
+                && !exam.survey().has(Kind.PLACEHOLDER);
+    }
+
     private boolean isCompacted() {
         return log.options().compaction().enabled()
                 || log.cleanedTo() > 0
@@ -149,8 +153,12 @@ final class LogRepair {
     }
 
     private boolean patchExactly(Examination exam, List<Donor> from) throws IOException, Pace.Stopped {
+        Refill refill = refill(from);
+        if (!offersAny(refill, exam.ranges(Kind.DAMAGED))) {
+            return false;
+        }
         try (Staging staging = new Staging(disk, directory)) {
-            stage(exam, staging, refill(from));
+            stage(exam, staging, refill);
             if (!exam.expected().digest().equals(Optional.of(staging.digest()))) {
                 return false;
             }
@@ -176,7 +184,11 @@ final class LogRepair {
                 return;
             }
             List<DamagedRange> ranges = settle(exam, missing, mustWait(refill));
-            boolean doubtful = !consistent || (exam.headersInDoubt() && exam.digestDiffers());
+            boolean shouldBeExact = exam.headersInDoubt()
+                    ? exam.digestDiffers()
+                    : mayBeExact(exam) && !isCompacted() && missing.isEmpty();
+            boolean doubtful =
+                    !consistent || (shouldBeExact && !exam.expected().digest().equals(Optional.of(staging.digest())));
             if (doubtful && ranges.isEmpty()) {
                 // These are the best batches that exist, but clients may get something else than before.
                 ranges = List.of(DamagedRange.pending(exam.baseOffset(), exam.endOffset())
@@ -209,6 +221,9 @@ final class LogRepair {
     private boolean copy(Examination exam, Refill refill) throws IOException, Pace.Stopped {
         if (!refill.offersAnyOf(exam.baseOffset(), exam.endOffset())) {
             return false;
+        }
+        if (!isCompacted() && refill.removals().stream().anyMatch(other -> other.endOffset() > 0)) {
+            return false; // The donor may lack records that are intact here.
         }
         long ownRemovedEnd = exam.view().removals().endOffset();
         boolean alone = removedEnd(refill) <= exam.baseOffset() && ownRemovedEnd <= exam.endOffset();
@@ -318,6 +333,23 @@ final class LogRepair {
 
     private Refill refill(List<Donor> from) {
         SegmentedView view = log.view();
-        return new Refill(from, view.epochs(), view.startOffset(), view.endOffset(), pace);
+        return new Refill(from, view.epochs(), view.startOffset(), offset -> epochAfter(view, offset), pace);
+    }
+
+    private static int epochAfter(SegmentedView view, long offset) {
+        try {
+            Optional<LogSlice> batch = view.readForRepair(Math.min(offset, view.endOffset()), Long.MAX_VALUE, 1);
+            if (batch.isEmpty()) {
+                return Integer.MAX_VALUE;
+            }
+            batch.get().close();
+            long found = batch.get().firstBatchOffset();
+            List<DamagedRange> hole = view.damageIn(found, found + 1);
+            return hole.isEmpty()
+                    ? view.epochAt(found)
+                    : epochAfter(view, hole.get(0).endOffset());
+        } catch (StorageFault alsoDamaged) {
+            return view.lastEpoch();
+        }
     }
 }

@@ -35,6 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LogRescue {
     private static final Logger LOG = LoggerFactory.getLogger(LogRescue.class);
+    private static final long INDEXABLE_OFFSETS = 1L << 31;
     private static final BatchScan.Source NO_FILE = (target, position) -> -1;
 
     private final Disk disk;
@@ -99,7 +100,8 @@ final class LogRescue {
         try (DiskFile file = disk.openReadOnly(path, false)) {
             long size = Math.max(
                     file.size(), checksum.map(known -> known.digest().bytes()).orElse(0));
-            Survey survey = survey(file, size, base, next, !before.clean() && next > before.recoveryPoint());
+            boolean doubtful = size > file.size() || (!before.clean() && next > before.recoveryPoint());
+Survey survey = survey(file, size, base, next, doubtful);
             if (checksum.isPresent() && !checksum.get().digest().equals(survey.digest())) {
                 Optional<HeaderCorrection> correction =
                         HeaderCorrection.find(file::read, checksum.get().digest());
@@ -110,7 +112,8 @@ final class LogRescue {
             } else if (survey.has(Kind.DAMAGED)) {
                 survey = survey(file, size, base, next, true);
             }
-            if (!survey.has(Kind.DAMAGED)) {
+            // Staging splits a segment that has more offsets than an index can hold (KAFKA-6264).
+            if (!survey.has(Kind.DAMAGED) && survey.nextOffset() - base <= INDEXABLE_OFFSETS) {
                 if (checksum.isPresent() && !covers(checksum.get(), file, base, next)) {
                     // Every batch is valid, so another program has rewritten the segment.
                     SegmentChecksum.delete(disk, directory, base);
@@ -128,12 +131,13 @@ final class LogRescue {
         }
     }
 
-    private static Survey survey(DiskFile file, long size, long base, long next, boolean checkCrc)
+    private Survey survey(DiskFile file, long size, long base, long next, boolean checkCrc)
             throws IOException, Pace.Stopped {
-        return new Survey(file::read, size, base, next).run(checkCrc, batch -> {}, Pace.UNLIMITED);
+        long endOffset = Math.min(next, Math.max(knownEnd, base + INDEXABLE_OFFSETS));
+        return new Survey(file::read, size, base, endOffset).run(checkCrc, batch -> {}, Pace.UNLIMITED);
     }
 
-    private static boolean covers(SegmentChecksum checksum, DiskFile file, long base, long next)
+    private boolean covers(SegmentChecksum checksum, DiskFile file, long base, long next)
             throws IOException, Pace.Stopped {
         return survey(file, checksum.digest().bytes(), base, next, false)
                 .digest()
@@ -181,7 +185,7 @@ final class LogRescue {
                 Optional.of(index).filter(path -> indexIntact),
                 ProducerSnapshots.open(disk, directory).openAt(end));
         try (Staging staging = new Staging(disk, directory)) {
-            Refill nothing = new Refill(List.of(), epochs, 0, end, Pace.UNLIMITED);
+            Refill nothing = new Refill(List.of(), epochs, 0, epochs::epochAt, Pace.UNLIMITED);
             List<DamagedRange> missing =
                     new Patch(staging, epochs, producers, outcomes).run(file, base, parts, nothing, Pace.UNLIMITED);
             if (last && !missing.isEmpty()) {

@@ -14,10 +14,11 @@ import io.kagami.log.segment.Segment;
 import io.kagami.log.segment.SegmentList;
 import java.io.IOException;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
- * The steps of a repair that change the log. Each runs on the writer, and fails without effect if its segments have left the log. Indexes,
+ * The steps of a repair that change the log. Each runs on the writer, and fails without effect if the log was truncated or its segments have left it. Indexes,
  * leader epochs and producer state are derived again from the batch headers, as after a truncation.
  */
 final class RepairCommit {
@@ -27,9 +28,14 @@ final class RepairCommit {
     private final SegmentedLog log;
     private final SegmentChain chain;
     private final Executor writer;
+    private final Pace pace;
     private EpochHistory epochs;
+    private boolean reachedEnd;
+    private int truncations;
 
-    RepairCommit(SegmentedLog log, Executor writer) {
+    RepairCommit(SegmentedLog log, Executor writer, Pace pace) {
+        this.pace = pace;
+        this.truncations = log.recovery().cuts();
         this.log = log;
         this.chain = log.chain();
         this.writer = writer;
@@ -37,9 +43,11 @@ final class RepairCommit {
 
     private void change(List<Segment> segments, DiskAction action) throws IOException, Pace.Stopped {
         boolean current = LogCleaning.onWriter(writer, () -> {
-            boolean present = chain.list().all().containsAll(segments);
+            boolean present =
+                    log.recovery().cuts() == truncations && chain.list().all().containsAll(segments);
             if (present) {
                 log.repair(action);
+                truncations = log.recovery().cuts();
             }
             return present;
         });
@@ -103,18 +111,20 @@ final class RepairCommit {
         ProducerTable producers = producersAt(exam.view(), exam.index());
         try {
             change(List.of(exam.segment()), () -> {
-                if (exam.segment().size() != exam.expected().bytes()) {
-                    return; // An empty active segment has grown. It stays suspect.
-                }
                 if (exam.index() > 0) {
                     log.snapshots().takeIfAbsent(exam.baseOffset(), producers);
                 }
-                int next = reindex(exam.segment(), producers);
-                if (producersStale) {
-                    rederiveFrom(next, producers);
+                // An active segment was empty. If it has grown since, it stays suspect.
+                if (exam.segment().size() == exam.expected().bytes()) {
+                    reindex(exam.segment(), producers);
                 }
-                log.damage().replace(exam.baseOffset(), exam.endOffset(), ranges);
+                log.damage().add(ranges);
             });
+            finish(
+                    exam.baseOffset(),
+                    exam.endOffset(),
+                    ranges,
+                    producersStale ? Optional.of(producers) : Optional.empty());
         } finally {
             producers.discard();
         }
@@ -136,26 +146,32 @@ final class RepairCommit {
                 }
                 old.forEach(Segment::detach);
                 staging.commit();
-                int next = reload(old, staging.baseOffsets(), producers);
-                if (ranges.isEmpty()) {
-                    rederiveFrom(next, producers);
-                }
-                log.damage().replace(baseOffset, endOffset, ranges);
+                reload(old, staging.baseOffsets(), producers);
             });
+            finish(baseOffset, endOffset, ranges, Optional.of(producers).filter(complete -> ranges.isEmpty()));
         } finally {
             producers.discard();
         }
     }
 
-    private int reindex(Segment segment, ProducerTable producers) throws IOException {
+    /** The earlier ranges stay pending until everything that was derived from their placeholders is replaced. */
+    private void finish(long baseOffset, long endOffset, List<DamagedRange> ranges, Optional<ProducerTable> producers)
+            throws IOException, Pace.Stopped {
+
+        if (producers.isPresent() && baseOffset < endOffset) {
+            rederiveFrom(endOffset, producers.get());
+        }
+        change(List.of(), () -> log.damage().replace(baseOffset, endOffset, ranges));
+    }
+
+    private void reindex(Segment segment, ProducerTable producers) throws IOException {
         chain.checkpoint(segment);
         segment.detach();
         Segment.deleteAllIndexes(chain.disk(), chain.directory(), segment.baseOffset());
-        return reload(List.of(segment), List.of(segment.baseOffset()), producers);
+        reload(List.of(segment), List.of(segment.baseOffset()), producers);
     }
 
-    /** Returns the index of the segment after the new ones. */
-    private int reload(List<Segment> old, List<Long> baseOffsets, ProducerTable producers) throws IOException {
+    private void reload(List<Segment> old, List<Long> baseOffsets, ProducerTable producers) throws IOException {
         epochs = log.epochs();
         boolean[] irregular = {false};
         List<Segment> loaded = chain.reload(old, baseOffsets, log.nowMs(), batch -> {
@@ -172,25 +188,50 @@ final class RepairCommit {
         if (irregular[0]) {
             loaded.forEach(segment -> segment.integrity().acceptEpochs());
         }
-        return chain.list().floor(baseOffsets.get(baseOffsets.size() - 1)) + 1;
     }
 
-    /** Replays the following segments, until a snapshot shows that the rest was derived from the right batches. */
-    private void rederiveFrom(int first, ProducerTable producers) throws IOException {
-        log.snapshots().write();
-        for (int i = first; i < chain.list().count(); i++) {
-            Segment segment = chain.list().get(i);
+    /**
+     * Replays the following segments, until no transaction of the repaired one is open and a snapshot agrees. It ends at further damage, whose
+     * repair continues from there.
+     */
+    private void rederiveFrom(long repairedEnd, ProducerTable producers) throws IOException, Pace.Stopped {
+        for (long next = repairedEnd; ; ) {
+            long offset = next;
             producers.expire(log.nowMs(), log.options().producerExpiryMs());
-            if (snapshotAgrees(segment.baseOffset(), producers)) {
-                log.snapshots().write();
+            if (producers.lastStableOffset(offset) >= repairedEnd && snapshotAgrees(offset, producers)) {
                 return;
             }
-            log.snapshots().take(segment.baseOffset(), producers);
-            reindex(segment, producers);
+            Examination exam = LogCleaning.onWriter(writer, () -> new Examination(log, offset))
+                    .run(pace);
+            if (exam.baseOffset() != offset) {
+                throw new IOException("the log has changed during the repair");
+            }
+            change(List.of(exam.segment()), () -> rederive(exam, producers));
+            SegmentedView view = log.view();
+            int index = view.segments().floor(offset);
+            if (!exam.batchesIntact() || !exam.knownRanges().isEmpty() || reachedEnd) {
+                return;
+            }
+            next = view.endOffsetOf(index);
         }
-        log.snapshots().removeAbove(chain.active().baseOffset());
+    }
+
+    private void rederive(Examination exam, ProducerTable producers) throws IOException {
+        reachedEnd = exam.segment() == chain.active();
+        log.snapshots().take(exam.baseOffset(), producers);
         log.snapshots().write();
-        log.rebuildProducers();
+        if (!exam.batchesIntact()) {
+            log.integrity().orElseThrow().suspect(exam.baseOffset());
+            return;
+        }
+        reindex(exam.segment(), producers);
+        if (reachedEnd) {
+            log.snapshots().removeAbove(exam.baseOffset());
+            log.rebuildProducers();
+        }
+        if (!exam.isIntact()) {
+            log.integrity().orElseThrow().suspect(exam.baseOffset());
+        }
     }
 
     private boolean snapshotAgrees(long offset, ProducerTable replayed) throws IOException {

@@ -184,10 +184,11 @@ class AbortedIndexTest {
         byte[] intact = Files.readAllBytes(firstIndex());
         inject(fault);
 
+        assertThatThrownBy(this::compact).isInstanceOf(CleaningFailed.class);
         assertThatThrownBy(() -> log.view().abortedIn(0, BATCHES))
                 .isInstanceOfSatisfying(
                         StorageFault.class, e -> assertThat(e.isDamage()).isTrue());
-        assertThatThrownBy(this::compact).isInstanceOf(CleaningFailed.class);
+        assertThat(log.integrity().orElseThrow().needsRepair()).isTrue();
 
         directory.close();
         Files.deleteIfExists(root.resolve(".kafka_cleanshutdown"));

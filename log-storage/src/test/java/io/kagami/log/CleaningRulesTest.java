@@ -253,7 +253,7 @@ class CleaningRulesTest {
             long end = end();
             rebuilt();
             assertThat(end()).isEqualTo(end);
-            assertThat(log.offline()).isFalse();
+            RepairedLog.assertIntact(log);
         }
     }
 }

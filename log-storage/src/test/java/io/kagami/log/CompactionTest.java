@@ -190,7 +190,7 @@ class CompactionTest {
     }
 
     @Test
-    void kafka3894_aDamagedBatchFailsTheCompactionAndChangesNothing() throws IOException {
+    void kafka3894_aDamagedBatchFailsTheCompactionAndChangesNothing() throws IOException, Pace.Stopped {
         fresh();
         for (int i = 0; i < 8; i++) {
             put("k" + i % 2, "v" + i);
@@ -212,6 +212,8 @@ class CompactionTest {
         }
         Files.write(file, bytes);
         assertThat(rows()).isEqualTo(before);
+        assertThat(log.dirty(0, Long.MAX_VALUE)).isEmpty();
+        log.integrity().orElseThrow().repair(List::of, Pace.UNLIMITED, Runnable::run);
         assertThat(compact().kind()).isEqualTo(Kind.DONE);
     }
 

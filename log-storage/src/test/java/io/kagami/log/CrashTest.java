@@ -185,7 +185,7 @@ class CrashTest {
     }
 
     private static void check(PartitionLog log, History history) throws IOException {
-        assertThat(log.offline()).isFalse();
+        RepairedLog.assertIntact(log);
         LogView view = log.view();
         LogModel found = new LogModel();
         found.start = view.startOffset();

@@ -266,7 +266,7 @@ class IndexRulesTest {
     /** As a broker with KAFKA-4451 left it: a batch that no index entry of its segment can name. */
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void kafka6264_aSegmentWithOffsetsBeyondItsIndexIsRefusedByNameAndNotCut(boolean last) throws IOException {
+    void kafka6264_aSegmentWithOffsetsBeyondItsIndexIsSplit(boolean last) throws IOException {
         PartitionLog log = open(new FileDisk());
         append(log, last ? 2 : 4);
         directory.close();
@@ -279,20 +279,13 @@ class IndexRulesTest {
             ByteBuffer.wrap(second).putLong(0, far + 4).putLong(second.length / 2, far + 6);
             Files.write(file(far + 4, ".log"), second);
         }
-        Files.write(file(0, ".log"), two(far).array(), StandardOpenOption.APPEND);
-        Files.writeString(root.resolve(OffsetFiles.RECOVERY_POINTS), "0\n1\nt 0 " + (far + 2) + "\n");
-        long size = Files.size(file(0, ".log"));
+        Files.write(file(0, ".log"), two(far + 2).array(), StandardOpenOption.APPEND);
+        Files.writeString(root.resolve(OffsetFiles.RECOVERY_POINTS), "0\n1\nt 0 " + (far + 4) + "\n");
         for (int start = 0; start < 2; start++) {
             log = open(new FileDisk());
-            assertThat(log.offline()).isTrue();
-            PartitionLog refused = log;
-            assertThatThrownBy(() -> refused.appendMirrored(two(far + 8)))
-                    .isInstanceOf(StorageFault.class)
-                    .hasMessageContaining(file(0, ".log").toString())
-                    .hasMessageContaining("base offset " + far)
-                    .hasMessageContaining("more than 2^31-1 offsets above");
+            assertThat(log.view().damage()).isEmpty();
+            assertThat(LogModel.offsets(log.view())).hasSize(last ? 3 : 5);
             directory.close();
-            assertThat(file(0, ".log")).hasSize(size);
         }
     }
 

@@ -416,17 +416,13 @@ class LogDirectoriesTest {
         fill(2);
         logs.close();
         Path file = a.resolve("t-0").resolve("00000000000000000000.log");
-        byte[] right = Files.readAllBytes(file);
-        byte[] wrong = right.clone();
-        wrong[16] = 77;
-        Files.write(file, wrong);
+        Path away = Files.move(file, a.resolve("away"));
+        Files.createDirectory(file);
         open();
-        assertThat(log(0).fault().orElseThrow())
-                .hasMessageContaining(file.toString())
-                .hasMessageContaining("position 0")
-                .hasMessageContaining("offset 0");
+        assertThat(log(0).offline()).isTrue();
         assertThat(log(1).offline()).isFalse();
-        Files.write(file, right);
+        Files.delete(file);
+        Files.move(away, file);
         healUntil(0, true);
         assertThat(log(0).view().endOffset()).isEqualTo(2);
     }

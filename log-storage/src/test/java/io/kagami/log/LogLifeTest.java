@@ -208,7 +208,7 @@ class LogLifeTest {
                 assertThat(forced).as("a log with forced batches is gone").isZero();
                 log = directory.create(NAME, new UUID(1, 2), options);
             }
-            assertThat(log.offline()).isFalse();
+            RepairedLog.assertIntact(log);
             if (power) {
                 long end = log.view().endOffset();
                 if (end > model.end && inFlight != null) {

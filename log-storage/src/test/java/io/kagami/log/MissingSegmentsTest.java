@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.log.FaultyDisk.Op;
+import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
 import java.io.IOException;
@@ -71,69 +72,67 @@ class MissingSegmentsTest {
         Files.delete(root.resolve(FileLogDirectory.CLEAN));
     }
 
-    private void isOffline(String reason) {
+    private PartitionLog opensWithout(long from, long to) {
         PartitionLog log = open(new FileDisk());
-        assertThat(log.offline()).isTrue();
-        assertThat(log.fault().orElseThrow()).hasMessageContaining(reason).hasMessageContaining(NAME.toString());
+        assertThat(log.view().damage()).containsExactly(DamagedRange.pending(from, to));
+        assertThat(log.view().startOffset()).isZero();
+        assertThat(log.view().endOffset()).isEqualTo(14);
+        return log;
     }
 
     @ParameterizedTest
     @CsvSource({
-        "[0-9]*[.]log, ends at offset 0",
-        "[0-9].*, ends at offset 0",
-        "0*0[.]log, offsets 0 to 3 are missing",
-        "0*[04][.].*, offsets 0 to 7 are missing",
-        "0*4[.]log, offsets 4 to 7 are missing",
-        "0*8[.].*, offsets 8 to 11 are missing",
-        "0*12[.].*, ends at offset 12"
+        "[0-9]+[.]log, 0, 14",
+        "[0-9].*, 0, 14",
+        "0*0[.]log, 0, 4",
+        "0*[04][.].*, 0, 8",
+        "0*4[.]log, 4, 8",
+        "0*8[.].*, 8, 12",
+        "0*12[.].*, 12, 14"
     })
-    void aLogWithoutFilesThatItHadAtACleanStopStaysOffline(String files, String reason) throws IOException {
+    void theOffsetsOfFilesThatALogHadAtACleanStopStayPending(String files, long from, long to) throws IOException {
         sevenBatches();
-        remove(files.replace("[0-9]*[.]", "[0-9]+[.]"));
-        for (int start = 0; start < 3; start++) { // the first one removes the mark of the clean stop
-            isOffline(reason);
-            directory.heal(1_000_000L * (start + 1));
-            assertThat(directory.get(NAME).orElseThrow().offline()).isTrue();
+        remove(files);
+        for (int start = 0; start < 3; start++) {
+            opensWithout(from, to);
+            assertThat(directory.stoppedCleanly(NAME)).isEqualTo(to < 14);
             directory.close();
         }
     }
 
     @ParameterizedTest
-    @CsvSource({"[0-9]+[.]log, ends at offset 0", "0*4[.].*, offsets 4 to 7 are missing"})
-    void afterACrashTheSameIsKnownOfAllButTheFirst(String files, String reason) throws IOException {
+    @CsvSource({"[0-9]+[.]log, 0, 14", "0*0[.]log, 0, 4", "0*4[.].*, 4, 8"})
+    void soDoThoseAfterACrash(String files, long from, long to) throws IOException {
         sevenBatches();
         remove(files);
         killed();
-        isOffline(reason);
+        opensWithout(from, to);
     }
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void anEmptiedSegmentBetweenOthersKeepsTheLogOffline(boolean clean) throws IOException {
+    void soDoThoseOfAnEmptiedSegment(boolean clean) throws IOException {
         sevenBatches();
         Files.write(root.resolve(NAME.toString()).resolve("00000000000000000004.log"), new byte[0]);
         if (!clean) {
             killed();
         }
-        isOffline("offsets 4 to 7 are missing");
+        opensWithout(4, 8);
     }
 
     @Test
-    void filesPutBackOrALineTakenOutBringTheLogBack() throws IOException {
+    void aFileFromABackupRepairsTheLog() throws IOException, Pace.Stopped {
         sevenBatches();
         Path first = root.resolve(NAME.toString()).resolve("00000000000000000000.log");
         byte[] bytes = Files.readAllBytes(first);
         Files.delete(first);
-        isOffline("offsets 0 to 3");
+        opensWithout(0, 4);
         directory.close();
         Files.write(first, bytes);
-        assertThat(LogModel.offsets(open(new FileDisk()).view())).hasSize(7);
-        directory.close();
-        Files.delete(first);
-        isOffline("offsets 0 to 3");
-        directory.close();
-        Files.delete(root.resolve(OffsetFiles.UNBROKEN_OFFSETS));
-        assertThat(open(new FileDisk()).view().startOffset()).isEqualTo(4);
+        PartitionLog log = open(new FileDisk());
+        log.integrity().orElseThrow().repair(List::of, Pace.UNLIMITED, Runnable::run);
+        assertThat(log.view().damage()).isEmpty();
+        assertThat(LogModel.offsets(log.view())).hasSize(7);
     }
 
     /** Apache Kafka's compaction leaves segments that do not meet. */
@@ -143,11 +142,12 @@ class MissingSegmentsTest {
         remove("0*4[.].*");
         Files.delete(root.resolve(OffsetFiles.UNBROKEN_OFFSETS));
         for (int start = 0; start < 3; start++) {
-            assertThat(open(new FileDisk()).offline()).isFalse();
+            assertThat(open(new FileDisk()).integrity().orElseThrow().needsRepair())
+                    .isFalse();
             directory.close();
         }
         remove("0*8[.].*"); // the one behind the gap: now the gap is another one
-        isOffline("offsets 4 to 11 are missing");
+        opensWithout(4, 12);
     }
 
     @Test
@@ -161,7 +161,8 @@ class MissingSegmentsTest {
             if (!clean) {
                 killed();
             }
-            assertThat(open(new FileDisk()).offline()).isFalse();
+            assertThat(open(new FileDisk()).integrity().orElseThrow().needsRepair())
+                    .isFalse();
             directory.close();
         }
         open(new FileDisk()).restartAt(100);

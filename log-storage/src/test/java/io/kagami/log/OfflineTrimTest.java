@@ -112,7 +112,9 @@ class OfflineTrimTest {
         Files.delete(FileNames.of(root.resolve("u-0"), 0, FileNames.LOG));
 
         try (FileLogDirectory directory = open()) {
-            assertThat(directory.get(OTHER).orElseThrow().offline()).isTrue();
+            assertThat(directory.get(OTHER).orElseThrow().view().damage())
+                    .extracting(DamagedRange::startOffset)
+                    .containsExactly(0L);
         }
     }
 

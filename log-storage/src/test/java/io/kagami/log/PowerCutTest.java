@@ -115,28 +115,21 @@ class PowerCutTest {
     }
 
     @Test
-    void damageBelowTheRecoveryPointIsNotCutButTakesTheLogOfflineAndNamesThePlace() throws IOException {
+    void damageBelowTheRecoveryPointIsNotTruncatedAndItsBytesAreKept() throws IOException {
         sixBatchesForced();
         byte[] before = Files.readAllBytes(segment(8));
         damage(segment(8), 1);
         PartitionLog log = open(simulated());
-        assertThat(log.offline()).isTrue();
-        assertThat(log.readable()).isFalse();
-        assertThat(log.fault().orElseThrow())
-                .hasMessageContaining(segment(8).toString())
-                .hasMessageContaining("position " + before.length / 2)
-                .hasMessageContaining("offset 10")
-                .hasMessageContaining("restore the file");
-        assertThat(segment(8)).hasSize(before.length);
+        assertThat(log.view().damage()).containsExactly(DamagedRange.pending(10, 12));
+        assertThat(log.view().endOffset()).isEqualTo(12);
+        assertThat(segment(8).resolveSibling("00000000000000000010.damaged")).hasSize(before.length / 2);
     }
 
     @Test
     void aLastSegmentMissingBelowTheRecoveryPointIsNotPassedOver() throws IOException {
         sixBatchesForced();
         Files.delete(segment(8));
-        assertThat(open(simulated()).fault().orElseThrow())
-                .hasMessageContaining("ends at offset 8")
-                .hasMessageContaining("below offset 12");
+        assertThat(open(simulated()).view().damage()).containsExactly(DamagedRange.pending(8, 12));
     }
 
     @Test

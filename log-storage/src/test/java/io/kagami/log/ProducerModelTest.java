@@ -110,6 +110,7 @@ class ProducerModelTest {
                 }
             }
             assertThat(log.offline()).isFalse();
+assertThat(log.view().damage()).isEmpty();
             directory.close();
         }
 

@@ -87,10 +87,10 @@ class RecoveryRulesTest {
         Files.write(file(base, ".log"), bytes);
     }
 
-    /** Offset where the log ends, -1 when it stays offline. */
+    /** Offset where the log ends, -1 if it reports damage. */
     private long endAtStart() {
         PartitionLog log = open(new FileDisk());
-        return log.offline() ? -1 : log.view().endOffset();
+        return !log.view().damage().isEmpty() ? -1 : log.view().endOffset();
     }
 
     /**
@@ -158,7 +158,7 @@ class RecoveryRulesTest {
 
     /** Where the segments would meet, so that it is the bytes alone that tell. */
     @ParameterizedTest
-    @CsvSource({"4, 0, 8", "4, 8, -1", "12, 14, 14"})
+    @CsvSource({"4, 0, 8", "4, 8, 14", "12, 14, 14"})
     void kafka673_bytesBehindADoubtfulSegmentEndTheLogThere(long damaged, long recoveryPoint, long end)
             throws IOException {
         sevenBatches();

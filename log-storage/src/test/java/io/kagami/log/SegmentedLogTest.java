@@ -447,7 +447,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void damageInASealedSegmentAfterACleanStopTakesTheLogOffline() throws IOException {
+    void damageInASealedSegmentAfterACleanStopLeavesTheRestReadable() throws IOException {
         options = new LogOptions(200, Long.MAX_VALUE, 0, 1 << 16);
         PartitionLog log = fresh();
         for (int i = 0; i < 3; i++) {
@@ -458,13 +458,11 @@ class SegmentedLogTest {
             channel.position(16).write(ByteBuffer.wrap(new byte[] {9}));
         }
         PartitionLog damaged = reopen();
-        assertThat(damaged.offline()).isTrue();
-        assertThatThrownBy(() -> damaged.view().read(0, 3, 100, true))
-                .isInstanceOf(StorageFault.class)
-                .hasMessageContaining(file(0, ".log").toString())
-                .hasMessageContaining("unknown magic 9");
-        directory.close();
-        assertThat(root.resolve(FileLogDirectory.CLEAN)).doesNotExist();
+        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(0, 1));
+        assertThatThrownBy(() -> damaged.view().read(0, 3, 100, true)).isInstanceOf(StorageFault.class);
+        try (LogSlice rest = damaged.view().read(1, 3, 100, true).orElseThrow()) {
+            assertThat(rest.firstBatchOffset()).isEqualTo(1);
+        }
     }
 
     @Test

@@ -179,7 +179,8 @@ class StorageRulesTest {
         append(open(new FileDisk()), 1);
         directory.create(new LogName("t", 1), ID, OPTIONS);
         directory.close();
-        Files.write(file(0, ".log"), new byte[] {1}, StandardOpenOption.TRUNCATE_EXISTING);
+        Files.delete(file(0, ".log"));
+        Files.createDirectory(file(0, ".log"));
         assertThat(open(new FileDisk()).offline()).isTrue();
         directory.close();
         assertThat(root.resolve(FileLogDirectory.CLEAN)).doesNotExist();

@@ -54,9 +54,11 @@ public record LostOutcomes(
                 if (abortOffset < endOffset) {
                     ended.add(Map.entry(producer, Outcome.ABORTED));
                 }
-            } else if (index.isEmpty() || beganAmongPlaceholders(producer)) {
+            } else if (index.isEmpty()
+                    || beganAmongPlaceholders(producer)
+                    || (nextMarker == null && openAtEnd.isEmpty())) {
                 ended.add(Map.entry(producer, Outcome.UNKNOWN));
-            } else if (nextMarker == null ? openAtEnd.isPresent() : nextMarker == ControlRecord.ABORT) {
+            } else if (nextMarker == null || nextMarker == ControlRecord.ABORT) {
                 ended.add(Map.entry(producer, Outcome.COMMITTED));
             }
         }

@@ -14,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongToIntFunction;
 
 /** Fetches ranges of a log from donors, each batch from the first that has it, and checks that the batches belong into the log. Not thread-safe. */
 public final class Refill {
@@ -28,19 +29,23 @@ public final class Refill {
     private final List<Donor> donors;
     private final EpochHistory epochs;
     private final long logStartOffset;
-    private final long logEndOffset;
+    private final LongToIntFunction epochAfter;
     private final Pace pace;
     private final Set<Removals> removals = new HashSet<>();
     private String obstacle;
     private boolean missed;
+/** A donor's batch crosses the border of a range, so a neighbor of that range is misplaced. */
+private boolean overlaps;
     /** The lowest offset above the requested one at which a donor may have something. */
     private long resumeOffset;
 
-    public Refill(List<Donor> donors, EpochHistory epochs, long logStartOffset, long logEndOffset, Pace pace) {
+    /** @param epochAfter the leader epoch of the first intact batch from an offset on, or a higher one */
+    public Refill(
+            List<Donor> donors, EpochHistory epochs, long logStartOffset, LongToIntFunction epochAfter, Pace pace) {
         this.donors = new ArrayList<>(donors);
         this.epochs = epochs;
         this.logStartOffset = logStartOffset;
-        this.logEndOffset = logEndOffset;
+        this.epochAfter = epochAfter;
         this.pace = pace;
     }
 
@@ -74,10 +79,10 @@ public final class Refill {
         }
     }
 
-    /** Whether a copy of the range would yield anything. */
+    /** Whether a donor has anything of the range. */
     public boolean offersAnyOf(long from, long to) throws Pace.Stopped {
         for (long offset = Math.max(from, logStartOffset); offset < to; offset = resumeOffset) {
-            if (fetch(from, offset, to, new ArrayList<>()) > offset) {
+            if (fetch(from, offset, to, new ArrayList<>()) > offset || overlaps) {
                 return true;
             }
         }
@@ -115,6 +120,7 @@ public final class Refill {
         if (!bytes.hasRemaining()) {
             return Math.max(offset, Math.min(to, chunk.endOffset()));
         }
+        int following = epochAfter.applyAsInt(to);
         long reached = offset;
         for (int at = 0;
                 reached < to && BatchWalker.faultOrTorn(bytes, at) == null && BatchHeader.crcValid(bytes, at);
@@ -125,23 +131,23 @@ public final class Refill {
                 return to;
             }
             boolean fits = base >= (batches.isEmpty() ? floor : reached) && end > offset && end <= to;
-            if (!fits || Placeholders.is(bytes, at)) {
-                resumeOffset = Math.min(resumeOffset, end > offset ? end : to);
-                break;
-            }
-            if (!hasRightEpoch(BatchHeader.leaderEpoch(bytes, at), end, to, chunk)) {
-                break;
-            }
-            batches.add(bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)));
+            boolean placeholder = Placeholders.is(bytes, at);
+if (!placeholder && !hasRightEpoch(BatchHeader.leaderEpoch(bytes, at), end, following, chunk)) { break; }
+if (!fits || placeholder) {
+overlaps |= !placeholder && end > offset;
+resumeOffset = Math.min(resumeOffset, end > offset ? end : to);
+break;
+}
+batches.add(bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)));
             reached = end;
         }
         return reached;
     }
 
     /** An offset and an epoch identify a batch. A history that was rebuilt without the damaged batches lacks the epochs that began among them. */
-    private boolean hasRightEpoch(int epoch, long batchEnd, long to, Chunk chunk) {
+    private boolean hasRightEpoch(int epoch, long batchEnd, int following, Chunk chunk) {
         int known = epochs.epochAt(batchEnd - 1);
-        int following = to < logEndOffset ? epochs.epochAt(to) : Integer.MAX_VALUE;
+
         return epoch == known
                 || epoch == -1
                 || (epoch > known && epoch <= following && batchEnd <= chunk.committedEnd());

@@ -33,7 +33,7 @@ public final class Survey {
     private final BatchScan.Source file;
     private final long limit;
     private final long endOffset;
-    private final long offsetLimit;
+
     private final List<Part> parts = new ArrayList<>();
     private final HeaderDigest.Builder digest = new HeaderDigest.Builder();
     private final ByteBuffer window = ByteBuffer.allocate(BatchScan.WINDOW_BYTES);
@@ -43,14 +43,13 @@ public final class Survey {
 
     /**
      * @param limit the size that the file should have
-     * @param endOffset of the segment, or {@link Long#MAX_VALUE}
+     * @param endOffset of the segment, or a bound for it
      */
     public Survey(BatchScan.Source file, long limit, long baseOffset, long endOffset) {
         this.file = file;
         this.limit = limit;
         this.nextOffset = baseOffset;
         this.endOffset = endOffset;
-        this.offsetLimit = baseOffset + Math.min(endOffset - baseOffset, Integer.MAX_VALUE + 1L);
     }
 
     /** @param checkCrc false reads only the headers, which tells whether there is structural damage but not its extent */
@@ -103,7 +102,7 @@ public final class Survey {
     }
 
     private boolean isInRange(long offset) {
-        return offset >= nextOffset && offset < offsetLimit;
+        return offset >= nextOffset && offset < endOffset;
     }
 
     private void release() {

@@ -23,7 +23,7 @@ public record HeaderCorrection(long position, ByteBuffer header) {
             builder.add(header, 0, at);
         }
         HeaderDigest actual = builder.build();
-        if (actual.equals(expected) || !actual.hasSameBatches(expected)) {
+        if (actual.headers() == expected.headers() || actual.bytes() != expected.bytes()) {
             return Optional.empty();
         }
         HeaderDigest difference = expected.minus(actual);

@@ -1,0 +1,221 @@
+package io.kagami.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.log.DamagedRange.State;
+import io.kagami.log.clean.Compactor;
+import io.kagami.log.clean.Keyed;
+import io.kagami.log.clean.Pace;
+import io.kagami.log.clean.PlainRewriter;
+import io.kagami.log.repair.Donor;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Random;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class LogRepairTest {
+    private static final LogOptions PLAIN = new LogOptions(700, Long.MAX_VALUE, 100, 1 << 12);
+    private static final LogOptions COMPACTED =
+            PLAIN.with(new LogOptions.Compaction(true, 1_000, 0, Long.MAX_VALUE, 0.01));
+    private static final int BASE_OFFSET = 6;
+    private static final int LEADER_EPOCH = 15;
+    private static final int RECORD = 70;
+
+    @TempDir
+    Path temp;
+
+    private final List<RepairedLog> replicas = new ArrayList<>();
+
+    @AfterEach
+    void close() {
+        replicas.forEach(RepairedLog::close);
+    }
+
+    /** Twenty batches, four in each segment. The key at offset 0 has its tombstone at 9. */
+    private RepairedLog replica(LogOptions options, int epoch) {
+        RepairedLog replica = new RepairedLog(temp.resolve("replica" + replicas.size()), options);
+        replicas.add(replica);
+        append(replica, 20, epoch);
+        return replica;
+    }
+
+    private static void append(RepairedLog replica, int batches, int epoch) {
+        for (int i = 0; i < batches; i++) {
+            long offset = replica.view().endOffset();
+            Keyed batch =
+                    offset == 9 ? Keyed.batch().remove("k0") : Keyed.batch().put("k" + offset, "x".repeat(100));
+            replica.log().append(batch.build(), epoch);
+        }
+    }
+
+    private static List<Long> offsets(RepairedLog replica) throws IOException {
+        return CompactedView.uncommitted(replica.view()).stream()
+                .map(CompactedView.Row::offset)
+                .toList();
+    }
+
+    private static void compact(RepairedLog replica, long nowMs) throws Exception {
+        Compactor compactor =
+                new Compactor(new PlainRewriter(), Pace.UNLIMITED, new Compactor.Limits(1 << 12, 0.9, 512, 1 << 20));
+        replica.log().compact(compactor, nowMs, () -> Long.MAX_VALUE, Runnable::run);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {BASE_OFFSET, 7, 11, LEADER_EPOCH, 16, 26, RECORD})
+    void aReadOfOldBatchesFindsDamageInsteadOfServingIt(int position) throws Exception {
+        RepairedLog intact = replica(PLAIN, 2);
+        for (int offset : new int[] {4, 5, 7, 19}) {
+            RepairedLog damaged = replica(PLAIN, 2);
+            damaged.directory().checkpoint();
+            damaged.flip(offset, position);
+
+            assertThatThrownBy(() -> offsets(damaged)).isInstanceOf(StorageFault.class);
+            assertThat(damaged.directory().damagedLogs()).containsExactly(damaged.log());
+            assertThat(damaged.repair(intact).repairedSegments()).isOne();
+            assertThat(CompactedView.batches(damaged.view())).isEqualTo(CompactedView.batches(intact.view()));
+            assertThat(damaged.directory().damagedLogs()).isEmpty();
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {BASE_OFFSET, LEADER_EPOCH})
+    void aHeaderIsCorrectedWithoutAnotherCopyAlsoAfterATruncation(int position) throws Exception {
+        RepairedLog sole = replica(PLAIN, 2);
+        sole.flip(4, position);
+        sole.log().truncateTo(position == LEADER_EPOCH ? 7 : 12);
+
+        assertThat(sole.scrub()).isTrue();
+        sole.repair();
+        assertThat(CompactedView.batches(replica(PLAIN, 2).view()))
+                .containsSequence(CompactedView.batches(sole.view()));
+    }
+
+    @Test
+    void aRangeIsPendingWhileACopyMayExistAndIsSkippedOnlyOnceItIsLost() throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+
+        assertThat(damaged.repair(RepairedLog.DOWN).obstacle()).isPresent();
+        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(5, 6));
+        assertThatThrownBy(() -> offsets(damaged)).isInstanceOf(StorageFault.class);
+
+        damaged.repair();
+        damaged.integrity().onRecorded(DamagedRange.pending(5, 6).in(State.LOST));
+        damaged.crashAndStart();
+        assertThat(damaged.view().damage())
+                .containsExactly(DamagedRange.pending(5, 6).in(State.RECORDED));
+        assertThat(offsets(damaged)).hasSize(19).doesNotContain(5L);
+        assertThat(damaged.files(".*[.]damaged")).hasSize(1);
+
+        damaged.scrub();
+        damaged.repair(replica(PLAIN, 0));
+        assertThat(offsets(damaged)).hasSize(20);
+        assertThat(damaged.files(".*damage.*")).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aCopyWithAnotherHistoryIsNotUsed(int epoch) throws Exception {
+        RepairedLog damaged = replica(PLAIN, 2);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        damaged.repair(replica(PLAIN, epoch));
+        assertThat(damaged.view().damage())
+                .containsExactly(DamagedRange.pending(5, 6).in(State.LOST));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aCopyThatMayHaveDivergedMustReproduceTheChecksum(boolean same) throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        RepairedLog other = replica(PLAIN, 0);
+        if (!same) {
+            other.log().truncateTo(5);
+            other.log().append(Keyed.batch().put("k5", "y".repeat(100)).build(), 0);
+        }
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        damaged.repair(new Donor() {
+            @Override
+            public Chunk read(long from, long to) throws Unavailable {
+                return other.read(from, to);
+            }
+
+            @Override
+            public boolean mayHaveDiverged() {
+                return true;
+            }
+        });
+        assertThat(offsets(damaged)).hasSize(same ? 20 : 19);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aDeletedKeyStaysDeletedWhicheverReplicaHasRemovedItsTombstone(boolean damagedHas) throws Exception {
+        RepairedLog compacted = replica(COMPACTED, 0);
+        RepairedLog dirty = replica(COMPACTED, 0);
+        compact(compacted, 2_000);
+        replicas.forEach(replica -> append(replica, 8, 0));
+        compact(compacted, 9_000);
+        assertThat(offsets(compacted)).doesNotContain(0L, 9L);
+
+        RepairedLog damaged = damagedHas ? compacted : dirty;
+        RepairedLog intact = damagedHas ? dirty : compacted;
+        Files.delete(damaged.files(".*[.]log").get(damagedHas ? 0 : 2));
+        damaged.scrub();
+        damaged.repair(intact);
+
+        assertThat(damaged.view().damage()).isEmpty();
+        assertThat(damaged.view().removals().endOffset()).isEqualTo(10);
+        assertThat(offsets(damaged)).isEqualTo(offsets(intact));
+        compact(damaged, 20_000);
+        append(damaged, 8, 0);
+        compact(damaged, 30_000);
+        assertThat(offsets(damaged)).hasSize(34).doesNotContain(0L, 9L);
+    }
+
+    @Test
+    void aPowerFailureAtAnyPointOfARepairLosesNothing() throws Exception {
+        RepairedLog intact = replica(PLAIN, 0);
+        boolean interrupted = true;
+        for (int changes = 0; interrupted; changes++) {
+            Path root = Files.createDirectory(temp.resolve("before" + changes));
+            try (RepairedLog written = new RepairedLog(root, PLAIN)) {
+                append(written, 20, 0);
+                written.flip(5, RECORD);
+                written.flip(17, 16);
+                written.directory().close();
+            }
+            SimDisk disk = new SimDisk(root, new Random(changes));
+            disk.cutAfter(changes);
+            try {
+                RepairedLog damaged = new RepairedLog(disk, root, PLAIN);
+                damaged.scrub();
+                damaged.repair(RepairedLog.DOWN);
+                damaged.repair(intact);
+                interrupted = false;
+            } catch (SimDisk.PowerCut expected) {
+                interrupted = true;
+            }
+            Path after = Files.createDirectory(temp.resolve("after" + changes));
+            disk.crash(after);
+            try (RepairedLog recovered = new RepairedLog(after, PLAIN)) {
+                recovered.scrub();
+                recovered.repair(RepairedLog.DOWN);
+                assertThat(recovered.view().damage()).allMatch(DamagedRange::isPending);
+                recovered.repair(intact);
+                assertThat(recovered.scrub()).isFalse();
+                assertThat(CompactedView.batches(recovered.view())).isEqualTo(CompactedView.batches(intact.view()));
+            }
+        }
+    }
+}
