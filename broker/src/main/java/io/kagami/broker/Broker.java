@@ -52,6 +52,7 @@ import io.kagami.broker.metrics.Meters;
 import io.kagami.broker.metrics.Scrape;
 import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.broker.mirror.BrokerMirrors;
+import io.kagami.broker.mirror.ledger.KnownDamage;
 import io.kagami.broker.mirror.ports.ClusterMembership;
 import io.kagami.broker.mirror.ports.ClusterMetadataPort;
 import io.kagami.broker.mirror.ports.MirrorAclsPort;
@@ -69,8 +70,14 @@ import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.quota.ClientQuotas;
 import io.kagami.broker.repair.NodeFiles;
 import io.kagami.broker.repair.RepairLoop;
+import io.kagami.broker.repair.Repairs;
 import io.kagami.broker.replication.DirectoryAuditLoop;
 import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.scrub.ClusterScrub;
+import io.kagami.broker.scrub.InternalScrub;
+import io.kagami.broker.scrub.LocalScrub;
+import io.kagami.broker.scrub.ScrubCheckpoint;
+import io.kagami.broker.scrub.ScrubLoop;
 import io.kagami.broker.status.ClusterStatus;
 import io.kagami.broker.status.StatusPage;
 import io.kagami.broker.time.AwakeTime;
@@ -81,6 +88,7 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.log.disk.WatchedDisk;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.credentials.MirrorCredentials;
@@ -88,6 +96,7 @@ import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
+import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.StatusCode;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -158,6 +167,9 @@ public final class Broker implements AutoCloseable {
     private volatile LogDirectory dataDirectories;
     private volatile GroupApis coordinators;
     private volatile BrokerMirrors runningMirrors;
+    private Repairs repairs;
+    private volatile ScrubLoop scrub;
+    private volatile ClusterScrub scrubs;
     private CommandTable commands;
 
     private Broker(
@@ -316,9 +328,6 @@ public final class Broker implements AutoCloseable {
         Handler routed = Apis.of(families(logs, moves, clocks, quorum))::apply;
         Handler audited = new MirrorAudit(routed, security.audit(), commands::auditEvent);
         disks.connect(runningMirrors.calls());
-        begun(
-                "repairs",
-                new RepairLoop(cluster, logs, partitions, runningMirrors.calls(), runningMirrors.inspections()));
         Handler authorized =
                 security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image, commands::guard) : audited;
         apis.set(new ClientQuotas(authorized, () -> cluster.image().security(), registry));
@@ -329,6 +338,7 @@ public final class Broker implements AutoCloseable {
         begun("watermark checkpoint", () -> member.checkpoint(partitions));
         begun("leaderships", member::handOver);
         served = true;
+        scrub.start();
         server.start();
         missing.set(null);
         missingVoters().ifPresent(LOG::warn);
@@ -540,9 +550,15 @@ public final class Broker implements AutoCloseable {
                 config.replicationFactor(),
                 new MirrorAclsPort(securityWriter, security.authorizer()),
                 metadataOptions);
+        NodeCapacity capacity =
+                new NodeCapacity(cluster, options::heap, fileDisk::segments, server, groups::shardSizes);
+        findings.add(capacity::findings);
+        exposition.addCapacity(config.nodeId(), capacity);
+        NodeCheck nodes = new NodeCheck(cluster, node.calls(), findings, capacity::coordinators);
         BrokerMirrors mirrors = begun(
                 "mirrors",
-                BrokerMirrors.start(node, metadata, groups.local(), options.mirrorOptions(credentials), registry));
+                BrokerMirrors.start(
+                        node, metadata, groups.local(), nodes, options.mirrorOptions(credentials), registry));
         runningMirrors = mirrors;
         families.add(Map.of(
                 ApiKeys.PRODUCE.id,
@@ -553,10 +569,8 @@ public final class Broker implements AutoCloseable {
                         inflatedBytesMax,
                         clock)));
         exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
-        NodeCapacity capacity =
-                new NodeCapacity(cluster, options::heap, fileDisk::segments, server, groups::shardSizes);
-        findings.add(capacity::findings);
-        exposition.addCapacity(config.nodeId(), capacity);
+        repairs = begun("repairs", new RepairLoop(cluster, logs, partitions, mirrors.calls(), mirrors.inspections()));
+        openScrub(mirrors);
         exposition.addCertificates(security::certificateExpiry, cluster, credentials);
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
@@ -566,10 +580,7 @@ public final class Broker implements AutoCloseable {
                 HungDiskHandler.around(
                         config.nodeId(), id -> cluster.applied().brokers().isActive(id), hungDisks),
                 config.cluster().interBrokerListener(),
-                mirrors.handlers(
-                        admission,
-                        options.lazyTopics(),
-                        new NodeCheck(cluster, mirrors.calls(), findings, capacity::coordinators)));
+                mirrors.handlers(admission, options.lazyTopics(), nodes, scrubs));
         families.add(commands.handlers());
         families.add(MetadataApis.handlers(
                 cluster,
@@ -583,6 +594,21 @@ public final class Broker implements AutoCloseable {
         begun("waiting fetches", fetch::stop);
         begun("listeners", server::stopAccepting);
         return families;
+    }
+
+    private void openScrub(BrokerMirrors mirrors) {
+        repairs.recordLossesIn(mirrors.damage()::record);
+        ScrubCheckpoint checkpoint =
+                new ScrubCheckpoint(new WatchedDisk(new FileDisk(), diskWatch.watch()), config.metadataDir(), clock);
+        scrub = begun(
+                "scrub",
+                new ScrubLoop(partitions, config.cluster().broker(), repairs, files, checkpoint, live.scrubSettings()));
+        live.follow(now -> scrub.configure(live.scrubSettings()));
+        findings.add(() -> scrub.status().findings());
+        exposition.addScrub(scrub::status, repairs, mirrors.damage()::ledLosses);
+        InternalScrub internal = begun("scrub of the internal topics", new InternalScrub(partitions, repairs));
+        scrubs = new ClusterScrub(
+                cluster, mirrors.calls(), network::requestController, new LocalScrub(config.nodeId(), scrub, internal));
     }
 
     private <T extends AutoCloseable> T begun(String name, T part) {
@@ -607,6 +633,8 @@ public final class Broker implements AutoCloseable {
     /** What an operator should know of the data, though clients are served. */
     private List<String> troubles() {
         List<String> troubles = new ArrayList<>(DiskHang.lines(hungDisks.all()));
+        scrub.status().describe(config.nodeId()).findings().forEach(found -> troubles.add(found.text()));
+        KnownDamage.findings(runningMirrors.damage().ledLosses()).forEach(found -> troubles.add(found.text()));
         troubles.addAll(coordinators.troubles());
         troubles.addAll(ClusterHealth.troubles(cluster.image(), cluster.quorum().problem()));
         troubles.addAll(QuorumHealth.of(cluster).troubles());
@@ -648,6 +676,11 @@ public final class Broker implements AutoCloseable {
         @Override
         public CompletionStage<TotalLag> lag(String mirror) {
             return runningMirrors.lag(mirror);
+        }
+
+        @Override
+        public CompletionStage<List<NodeScrub>> scrubs() {
+            return missing.get() == null ? scrubs.describeAll() : CompletableFuture.completedFuture(List.of());
         }
     }
 

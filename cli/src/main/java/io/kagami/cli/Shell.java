@@ -65,8 +65,9 @@ public final class Shell implements Runnable {
                 .addSubcommand(new GroupsCommand(screen, clusters))
                 .addSubcommand(new AclsCommand(screen, clusters))
                 .addSubcommand(new LedgerCommand(screen, clusters))
-                .addSubcommand(
-                        new CommandLine(new StorageCommand()).addSubcommand(new StorageExportCommand(screen, clusters)))
+                .addSubcommand(new CommandLine(new StorageCommand())
+                        .addSubcommand(new StorageExportCommand(screen, clusters))
+                        .addSubcommand(new StorageScrubCommand(screen, clusters)))
                 .addSubcommand(new CommandLine(new SalvageCommand(screen))
                         .addSubcommand(new SalvageProduceCommand(screen, clusters)))
                 .addSubcommand(new DemoCommand(screen))

@@ -9,7 +9,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** The help entry of {@code kagami storage}. Except for the export, the start script runs the broker's own program, which works on the files. */
+/** The help entry of {@code kagami storage}. Except for the export and the scrub, the start script runs the broker's own program, which works on the files. */
 @Command(
         name = "storage",
         mixinStandardHelpOptions = true,
@@ -19,7 +19,7 @@ import picocli.CommandLine.Spec;
             StorageCommand.Free.class,
             StorageCommand.Recover.class
         },
-        description = "Manage a stopped broker's log directories, or export topics.",
+        description = "Scrub or export logs, or manage a stopped broker's files.",
         footer = {"  kagami storage adopt /var/lib/kafka --config kagami.properties"})
 final class StorageCommand implements Runnable {
     @Spec

@@ -31,6 +31,8 @@ import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
+import io.kagami.protocol.MirrorMessages.ScrubRequest;
+import io.kagami.protocol.MirrorMessages.ScrubResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
@@ -74,7 +76,10 @@ public enum PrivateApi {
     ACKNOWLEDGE_MIRROR_LEDGER(10025, 0, AcknowledgeMirrorLedgerRequest.class, AcknowledgeMirrorLedgerResponse.class),
     PUSH_MIRROR_TOPICS(10026, 0, MirrorTopicsRequest.class, MirrorResponse.class),
     HAND_OVER_MIRROR_TOPICS(10027, 0, MirrorTopicsRequest.class, MirrorResponse.class),
-    FORWARD_MIRROR_TOPICS(10028, 0, MirrorTopicsRequest.class, MirrorResponse.class);
+    FORWARD_MIRROR_TOPICS(10028, 0, MirrorTopicsRequest.class, MirrorResponse.class),
+    /** Also on the controller listener, as the next one. */
+    START_SCRUB(10029, 0, ScrubRequest.class, ScrubResponse.class),
+    DESCRIBE_SCRUB(10030, 0, ScrubRequest.class, ScrubResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 

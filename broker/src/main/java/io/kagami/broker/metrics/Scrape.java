@@ -6,8 +6,11 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.MetricsConfig;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.repair.Repairs;
 import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.log.LogDirectory;
+import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.security.CertificateExpiry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -64,6 +67,12 @@ public final class Scrape implements AutoCloseable {
     /** Adds the heap plan and the use of each limit. */
     public void addCapacity(int nodeId, NodeCapacity capacity) {
         collectors.add(new CapacityMeters(nodeId, capacity)::collect);
+    }
+
+    /** Adds the scrub, the repairs and the known damage. */
+    public void addScrub(Supplier<ScrubStatus> status, Repairs repairs, Supplier<List<LedgerEntry>> losses) {
+        ScrubMeters.count(repairs, registry);
+        collectors.add(samples -> ScrubMeters.collect(status.get(), losses.get(), samples));
     }
 
     /** Adds the certificates of the listeners and the mirrors. */

@@ -5,6 +5,7 @@ import io.kagami.broker.api.mirrors.InspectionHandler;
 import io.kagami.broker.api.mirrors.LedgerHandler;
 import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.api.mirrors.PushHandler;
+import io.kagami.broker.api.mirrors.ScrubHandler;
 import io.kagami.broker.api.mirrors.StateHandler;
 import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.cluster.Cluster;
@@ -14,6 +15,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
+import io.kagami.broker.mirror.ledger.KnownDamage;
 import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.broker.mirror.ports.ClusterGroups;
 import io.kagami.broker.mirror.ports.ClusterPushes;
@@ -27,6 +29,7 @@ import io.kagami.broker.mirror.verify.RecordVerifier;
 import io.kagami.broker.mirror.verify.VerifyFindings;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.scrub.ClusterScrub;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.EngineOptions;
 import io.kagami.mirror.core.Phase;
@@ -90,6 +93,7 @@ public final class BrokerMirrors implements AutoCloseable {
             ShardContext node,
             LocalCluster metadata,
             CoordinatorGroups groups,
+            NodeCheck nodes,
             Options options,
             MeterRegistry registry) {
         this.cluster = node.cluster();
@@ -103,7 +107,7 @@ public final class BrokerMirrors implements AutoCloseable {
         this.salvage = new SalvageLoop(partitions);
         this.states = new StateStore(node, stateTopic);
         states.start();
-        this.ledger = new LedgerStore(node, ledgerTopic, registry);
+        this.ledger = new LedgerStore(node, ledgerTopic, nodes, registry);
         ledger.start();
         this.changes = new MirrorChanges(cluster, node.clock(), later);
         this.local = new LocalBroker(cluster, partitions, salvage, changes);
@@ -138,9 +142,10 @@ public final class BrokerMirrors implements AutoCloseable {
             ShardContext node,
             LocalCluster metadata,
             CoordinatorGroups groups,
+            NodeCheck nodes,
             Options options,
             MeterRegistry registry) {
-        BrokerMirrors mirrors = new BrokerMirrors(node, metadata, groups, options, registry);
+        BrokerMirrors mirrors = new BrokerMirrors(node, metadata, groups, nodes, options, registry);
         mirrors.awaitStates();
         node.cluster().listen(mirrors::onChange);
         return mirrors;
@@ -153,6 +158,10 @@ public final class BrokerMirrors implements AutoCloseable {
     /** The calls between the brokers, which the metrics use too. */
     public NodeCalls calls() {
         return calls;
+    }
+
+    public KnownDamage damage() {
+        return ledger.knownDamage();
     }
 
     /** Synced offsets do not expire while their topic is mirrored; their retention starts at the stop. */
@@ -244,7 +253,11 @@ public final class BrokerMirrors implements AutoCloseable {
     }
 
     public CommandTable.Handlers handlers(
-            ConfigAdmission admission, List<InspectionHandler.LazyTopic> lazyTopics, NodeCheck nodes) {
+            ConfigAdmission admission,
+            List<InspectionHandler.LazyTopic> lazyTopics,
+            NodeCheck nodes,
+            ClusterScrub scrub) {
+        ScrubHandler scrubs = new ScrubHandler(cluster, scrub, damage());
         return new CommandTable.Handlers(
                 new MirrorHandler(cluster, engine, engine, admission),
                 new PushHandler(cluster, engine),
@@ -256,9 +269,11 @@ public final class BrokerMirrors implements AutoCloseable {
                         admission,
                         partitions::fullDisks,
                         nodes,
+                        scrubs,
                         verifications::verify),
                 new LedgerHandler(cluster, ledger),
                 new StateHandler(cluster, states, local),
+                scrubs,
                 calls::handle);
     }
 

@@ -38,7 +38,9 @@ final class ControllerApis {
             ApiKeys.DESCRIBE_QUORUM.id,
             ApiKeys.DESCRIBE_CLUSTER.id,
             ApiKeys.ADD_RAFT_VOTER.id,
-            ApiKeys.REMOVE_RAFT_VOTER.id);
+            ApiKeys.REMOVE_RAFT_VOTER.id,
+            PrivateApi.START_SCRUB.key(),
+            PrivateApi.DESCRIBE_SCRUB.key());
 
     private final PeerSettings settings;
     private final Supplier<String> clusterId;

@@ -1,11 +1,14 @@
 package io.kagami.broker.status;
 
 import io.kagami.broker.metrics.HttpReply;
+import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.broker.status.MirrorStatus.Failure;
 import io.kagami.broker.status.MirrorStatus.Label;
 import io.kagami.protocol.ForwardedTopic;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
@@ -49,13 +52,15 @@ final class StatusHtml {
     private StatusHtml() {}
 
     /** @param elapsedMs the current time on the clock of the histories */
-    static HttpReply render(ClusterStatus cluster, List<Mirror> mirrors, Instant now, long elapsedMs) {
+    static HttpReply render(
+            ClusterStatus cluster, List<Mirror> mirrors, List<NodeScrub> scrubs, Instant now, long elapsedMs) {
         StatusHtml page = new StatusHtml();
-        page.document(cluster, mirrors, now, elapsedMs);
+        page.document(cluster, mirrors, scrubs, now, elapsedMs);
         return new HttpReply(HttpResponseStatus.OK, HEADERS, page.html.toString());
     }
 
-    private void document(ClusterStatus cluster, List<Mirror> mirrors, Instant now, long elapsedMs) {
+    private void document(
+            ClusterStatus cluster, List<Mirror> mirrors, List<NodeScrub> scrubs, Instant now, long elapsedMs) {
         html.add(
                 """
                 <!DOCTYPE html>
@@ -82,13 +87,20 @@ final class StatusHtml {
                         Severity.ERROR,
                         "This node has no metadata quorum, so its view of the cluster may be out of date.");
             }
-            notes(Severity.WARNING, cluster.troubles());
+            List<String> damage = findings(scrubs, true);
+            notes(Severity.ERROR, damage);
+            notes(
+                    Severity.WARNING,
+                    cluster.troubles().stream()
+                            .filter(text -> !damage.contains(text))
+                            .toList());
             if (mirrors.isEmpty()) {
                 html.add(
                         "<section><h2>No mirrors</h2><p>Create one with <code>kagami mirrors create</code>.</p></section>\n");
             }
             mirrors.forEach(mirror -> mirror(mirror.status(), LagChart.of(mirror.history(), elapsedMs)));
             nodes(cluster);
+            scrubs(scrubs);
         }
         html.addTrusted("</main><script>" + SCRIPT + "</script></body></html>\n");
     }
@@ -314,6 +326,37 @@ final class StatusHtml {
                     node.rack() == null ? Figures.NOT_APPLICABLE : node.rack(),
                     cluster.hasQuorum() ? Figures.count(node.leaders()) : Figures.UNKNOWN,
                     Figures.count(node.replicas()));
+        }
+        html.add("</tbody></table></div></section>\n");
+    }
+
+    private static List<String> findings(List<NodeScrub> scrubs, boolean ofDamage) {
+        return scrubs.stream()
+                .flatMap(node -> node.findings().stream())
+                .filter(found -> found.kind().equals(ScrubStatus.DAMAGE) == ofDamage)
+                .map(MirrorFinding::text)
+                .toList();
+    }
+
+    private void scrubs(List<NodeScrub> scrubs) {
+        html.add("<section><h2>Scrub</h2>");
+        notes(Severity.WARNING, findings(scrubs, false));
+        html.add(
+                """
+                <div class="scroll" id="scrub" tabindex="0"><table>
+                <thead><tr><th>Node</th><th>Last complete pass</th><th>Running pass</th><th>Repairs in the last pass</th></tr></thead><tbody>
+                """);
+        for (NodeScrub node : scrubs) {
+            String never = node.running() || node.state() == NodeScrub.State.IDLE ? "none yet" : Figures.UNKNOWN;
+            NodeScrub.Results last = node.lastPass();
+            html.add(
+                    "<tr><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>\n",
+                    node.node(),
+                    node.completeAgoMs() < 0 ? never : Figures.duration(node.completeAgoMs()) + " ago",
+                    node.running() ? (int) (100 * node.progress().fraction()) + " %" : Figures.NOT_APPLICABLE,
+                    node.endedPass() == 0
+                            ? Figures.NOT_APPLICABLE
+                            : Figures.count(last.repairedSegments() + last.rebuiltSegments() + last.repairedFiles()));
         }
         html.add("</tbody></table></div></section>\n");
     }

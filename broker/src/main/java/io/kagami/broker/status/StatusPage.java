@@ -7,6 +7,7 @@ import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.status.NodeScrub;
 import java.net.InetAddress;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -44,6 +45,9 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
         CompletionStage<MirrorDescription> describe(String mirror);
 
         CompletionStage<TotalLag> lag(String mirror);
+
+        /** Empty while the node is not ready. It completes before the page stops waiting for the mirrors. */
+        CompletionStage<List<NodeScrub>> scrubs();
     }
 
     private final StatusPageAccess access;
@@ -106,10 +110,11 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
     private CompletableFuture<HttpReply> pollAndRender() {
         return loop.submit(this::requestAll)
                 .thenCompose(all -> all.completeOnTimeout(null, DESCRIBE_WAIT_MS, TimeUnit.MILLISECONDS))
-                .thenApplyAsync(
-                        ignored -> {
+                .thenCombineAsync(
+                        source.scrubs(),
+                        (ignored, scrubs) -> {
                             polls.values().forEach(MirrorPoll::collect);
-                            return render();
+                            return render(scrubs);
                         },
                         loop);
     }
@@ -138,7 +143,7 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
                 polls.values().stream().map(MirrorPoll::request).toArray(CompletableFuture<?>[]::new));
     }
 
-    private HttpReply render() {
+    private HttpReply render(List<NodeScrub> scrubs) {
         ClusterStatus cluster = source.cluster();
         List<StatusHtml.Mirror> mirrors = new ArrayList<>();
         source.mirrors().forEach((name, spec) -> {
@@ -154,7 +159,7 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
         mirrors.sort(Comparator.comparing(
                         (StatusHtml.Mirror mirror) -> mirror.status().verdict().severity())
                 .thenComparing(mirror -> mirror.status().name()));
-        HttpReply reply = StatusHtml.render(cluster, mirrors, clock.instant(), elapsedMs.getAsLong());
+        HttpReply reply = StatusHtml.render(cluster, mirrors, scrubs, clock.instant(), elapsedMs.getAsLong());
         renderedAtMs = elapsedMs.getAsLong();
         return reply;
     }

@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kagami.broker.check.NodeCheck;
+import io.kagami.broker.check.NodeFindings;
 import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
@@ -116,7 +118,11 @@ class StoresTest {
         ShardContext node = new ShardContext(cluster, partitions, calls, InstantSource.system(), later);
         states = new StateStore(node, InternalTopic.states(cluster, 4, 3));
         states.start();
-        ledger = new LedgerStore(node, InternalTopic.ledger(cluster, 3), registry);
+        ledger = new LedgerStore(
+                node,
+                InternalTopic.ledger(cluster, 3),
+                new NodeCheck(cluster, node.calls(), new NodeFindings(), () -> null),
+                registry);
         ledger.start();
         get(states.loaded());
         load();

@@ -7,11 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.metrics.HttpReply;
+import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.ForwardedTopic;
+import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
@@ -46,7 +50,13 @@ class StatusPageTest {
     private volatile CompletableFuture<MirrorDescription> description =
             CompletableFuture.completedFuture(mirror(Described.CONNECTED, topic("orders", "MIRRORING:1234")));
 
+    private List<NodeScrub> scrubs = List.of();
     private final StatusPage.Source source = new StatusPage.Source() {
+        @Override
+        public CompletionStage<List<NodeScrub>> scrubs() {
+            return CompletableFuture.completedFuture(scrubs);
+        }
+
         @Override
         public ClusterStatus cluster() {
             return cluster;
@@ -99,6 +109,22 @@ class StatusPageTest {
         nowMs.addAndGet(StatusPage.CACHE_MS);
         String body = body(get().join());
         return body.substring(body.indexOf("<main>"), body.indexOf("</main>"));
+    }
+
+    @Test
+    void showsTheScrubAndTheDamageOfEveryNode() {
+        MirrorFinding damage = new MirrorFinding(MirrorMessages.Severity.ERROR, ScrubStatus.DAMAGE, null, "a <file>");
+        scrubs = List.of(new NodeScrub(
+                2,
+                NodeScrub.State.SCANNING,
+                2,
+                1,
+                7_200_000,
+                new NodeScrub.Progress(250, 999, 0, 1),
+                NodeScrub.Results.NONE,
+                List.of(damage)));
+
+        assertThat(fresh()).contains(Figures.duration(7_200_000) + " ago", "25 %", "error\">a &lt;file&gt;");
     }
 
     @ParameterizedTest

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,10 +31,24 @@ final class Defects {
     /** By topic. */
     private final Map<String, List<LedgerEntry>> entries;
 
+    /** See {@link LossLedger#damage}. */
+    private final Map<String, List<Notice>> damage;
+
     static final Defects NONE = new Defects(List.of());
 
     private Defects(List<LedgerEntry> entries) {
-        this.entries = entries.stream().collect(Collectors.groupingBy(LedgerEntry::topic));
+        this(entries.stream().collect(Collectors.groupingBy(LedgerEntry::topic)), Map.of());
+    }
+
+    private Defects(Map<String, List<LedgerEntry>> entries, Map<String, List<Notice>> damage) {
+        this.entries = entries;
+        this.damage = damage;
+    }
+
+    /** For a failover, which also names damaged replicas. */
+    static CompletionStage<Defects> readWithDamage(MirrorContext mirror, Collection<LocalTopic> topics) {
+        return read(mirror, topics)
+                .thenCombine(mirror.ledger().damage(), (defects, damage) -> new Defects(defects.entries, damage));
     }
 
     static CompletionStage<Defects> read(MirrorContext mirror, Collection<LocalTopic> topics) {
@@ -49,8 +64,10 @@ final class Defects {
 
     /** What the topic's receipt names. A recopy is no remedy then. */
     List<String> differences(String topic, StatusSnapshot statuses) {
-        return notices(topic, statuses, entry -> true).stream()
-                .map(Notice::cause)
+        Stream<String> damaged = Stream.of(topic, "")
+                .filter(damage::containsKey)
+                .map(name -> Texts.named(damage.get(name), Notice::cause));
+        return Stream.concat(notices(topic, statuses, entry -> true).stream().map(Notice::cause), damaged)
                 .toList();
     }
 

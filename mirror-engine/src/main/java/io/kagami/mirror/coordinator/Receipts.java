@@ -195,7 +195,7 @@ final class Receipts {
 
     /** A receipt is final, so it waits until the ledger can be read. */
     private void request(List<LocalTopic> topics) {
-        mirror.whenDone(Defects.read(mirror, topics), defects -> request(topics, defects), failure -> {
+        mirror.whenDone(Defects.readWithDamage(mirror, topics), defects -> request(topics, defects), failure -> {
             LOG.atInfo()
                     .addKeyValue("mirror", mirror.name())
                     .addKeyValue("reason", Texts.reason(failure))

@@ -52,7 +52,7 @@ final class StopDryRun {
 
     void start() {
         mirror.whenDone(
-                Defects.read(mirror, stop.selection().topics()),
+                Defects.readWithDamage(mirror, stop.selection().topics()),
                 found -> {
                     defects = found;
                     readSource();

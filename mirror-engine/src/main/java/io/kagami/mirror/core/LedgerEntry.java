@@ -51,6 +51,8 @@ public record LedgerEntry(
         REPLICA_DIFFERS,
         /** Of an entry before it: that finding no longer applies. */
         REPAIRED,
+        /** Stored batches were damaged, and no intact copy was found. The mark is the end offset. */
+        DAMAGED,
         /** Records that only the target of a push had, saved before its topic was recreated. */
         TARGET_SALVAGED
     }

@@ -4,6 +4,7 @@ import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.Notice;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -29,6 +30,9 @@ public interface LossLedger {
 
     /** The {@link LedgerEntry#isDefect defects} of these topics that are neither acknowledged nor withdrawn. */
     CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds);
+
+    /** Damage that a replica has not repaired, and unacknowledged losses by damage, by topic. The internal topics share the empty name. */
+    CompletionStage<Map<String, List<Notice>>> damage();
 
     /** One per (topic id, stop id); the stage completes with the one that counts, the first. */
     CompletionStage<Receipt> add(Receipt receipt);

@@ -31,6 +31,7 @@ import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
+import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
@@ -56,6 +57,7 @@ public final class CommandTable {
             InspectionHandler inspections,
             LedgerHandler ledger,
             StateHandler states,
+            ScrubHandler scrubs,
             Handler nodeCalls) {}
 
     private record Command(Guard guard, String auditEvent, Handler handler) {}
@@ -149,6 +151,16 @@ public final class CommandTable {
                         MirrorGuards::acknowledge,
                         "mirror.acknowledge",
                         on(AcknowledgeMirrorLedgerRequest.class, to.ledger::acknowledge));
+            case START_SCRUB ->
+                new Command(
+                        Guard.cluster(ALTER),
+                        "storage.scrub",
+                        on(ScrubRequest.class, request -> to.scrubs.handle(api, request)));
+            case DESCRIBE_SCRUB ->
+                new Command(
+                        Guard.cluster(DESCRIBE),
+                        NOT_AUDITED,
+                        on(ScrubRequest.class, request -> to.scrubs.handle(api, request)));
             case READ_MIRROR_STATES -> interBroker(NOT_AUDITED, on(ReadMirrorStatesRequest.class, to.states::read));
             case WRITE_MIRROR_STATES ->
                 interBroker("mirror.write-states", on(WriteMirrorStatesRequest.class, to.states::write));

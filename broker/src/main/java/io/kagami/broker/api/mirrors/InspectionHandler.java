@@ -51,6 +51,7 @@ public final class InspectionHandler {
     private final ConfigAdmission admission;
     private final Supplier<FullDisks> fullDisks;
     private final NodeCheck nodes;
+    private final ScrubHandler scrubs;
     private final Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records;
 
     public InspectionHandler(
@@ -61,6 +62,7 @@ public final class InspectionHandler {
             ConfigAdmission admission,
             Supplier<FullDisks> fullDisks,
             NodeCheck nodes,
+            ScrubHandler scrubs,
             Function<VerifyMirrorRecordsRequest, CompletionStage<VerifyMirrorRecordsResponse>> records) {
         this.cluster = cluster;
         this.lazyTopics = lazyTopics;
@@ -69,6 +71,7 @@ public final class InspectionHandler {
         this.admission = admission;
         this.fullDisks = fullDisks;
         this.nodes = nodes;
+        this.scrubs = scrubs;
         this.records = records;
     }
 
@@ -143,12 +146,16 @@ public final class InspectionHandler {
                     findings.addAll(FailoverReplicas.checkUncreated(cluster.image(), lazyTopics));
                     findings.addAll(NodeCheck.findings(reports, cluster.image(), request.mirror(), selected));
                     return checked.with(null, findings);
-                });
+                })
+                .thenCompose(checked -> scrubs.check(
+                        checked, request.mirror(), TopicSelector.of(topics.topics(), topics.exclude())::matches));
     }
 
     CompletionStage<VerifyMirrorTopicsResponse> verify(MirrorTopicsRequest request) {
         MirrorHandler.permits(PrivateApi.VERIFY_MIRROR_TOPICS, request.options(), Set.of());
-        return coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.verify(selection(request)));
+        return coordinators
+                .atCoordinator(request.mirror(), coordinator -> coordinator.verify(selection(request)))
+                .thenCompose(scrubs::verify);
     }
 
     private static TopicRequest selection(MirrorTopicsRequest request) {

@@ -1,6 +1,7 @@
 package io.kagami.broker.api.mirrors;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.mirror.IncidentEntries;
 import io.kagami.broker.core.mirror.LedgerIds;
 import io.kagami.broker.core.security.Access;
@@ -48,7 +49,7 @@ public final class LedgerHandler {
         if (!request.receipts() && request.fromOffset() >= IncidentEntries.FIRST_OFFSET) {
             IncidentEntries.Page page = IncidentEntries.page(cluster.image().incidents(), request.fromOffset());
             List<IncidentEntries.Entry> shown = page.entries().stream()
-                    .filter(entry -> shows(entry, request.mirror(), access)
+                    .filter(entry -> shows(entry.at().mirror(), entry.shared(), request.mirror(), access)
                             && (topics.isEmpty() || topics.contains(entry.at().topic())))
                     .toList();
             return respond(
@@ -61,10 +62,9 @@ public final class LedgerHandler {
         return ledger.read(request.fromOffset(), request.receipts())
                 .thenCompose(page -> {
                     List<String> texts = page.lines().stream()
-                            .filter(line -> (request.mirror() == null
-                                            || request.mirror().equals(line.mirror()))
-                                    && access.allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, line.mirror())
-                                    && (topics.isEmpty() || topics.contains(line.topic())))
+                            .filter(line ->
+                                    shows(line.mirror(), OwnTopics.contains(line.topic()), request.mirror(), access)
+                                            && (topics.isEmpty() || topics.contains(line.topic())))
                             .map(LedgerCalls.Line::text)
                             .toList();
                     return respond(
@@ -96,15 +96,14 @@ public final class LedgerHandler {
     }
 
     /** An entry about the cluster or an internal topic belongs to the ledger of every existing mirror. */
-    private boolean shows(IncidentEntries.Entry entry, String mirrorOrNull, Access access) {
+    private boolean shows(String owner, boolean shared, String mirrorOrNull, Access access) {
         Predicate<String> visible = mirror -> (mirrorOrNull == null || mirrorOrNull.equals(mirror))
                 && access.allows(AclOperation.DESCRIBE, AclResource.CLUSTER_MIRROR, mirror);
-        if (!entry.at().mirror().isEmpty()) {
-            return visible.test(entry.at().mirror());
+        if (!owner.isEmpty()) {
+            return visible.test(owner);
         }
         return (mirrorOrNull == null && access.allowsOnCluster(AclOperation.DESCRIBE))
-                || (entry.shared()
-                        && cluster.image().mirrors().keySet().stream().anyMatch(visible));
+                || (shared && cluster.image().mirrors().keySet().stream().anyMatch(visible));
     }
 
     private ReadMirrorLedgerResponse unreadable(Throwable cause) {

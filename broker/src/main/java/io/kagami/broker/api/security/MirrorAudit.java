@@ -17,10 +17,13 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ResponseBody;
+import io.kagami.protocol.MirrorMessages.ScrubRequest;
+import io.kagami.protocol.MirrorMessages.ScrubResponse;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.status.NodeScrub;
 import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.HashMap;
@@ -37,7 +40,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** Audits each request that changes a mirror, with its result. Config values are left out, because they include secrets. */
+/** Audits each request that changes a mirror or starts a scrub, with its result. Config values are left out, because they include secrets. */
 public final class MirrorAudit implements Handler {
     /** A request can name any number of topics or mirrors that do not exist. Successes are bounded by those that do. */
     static final int FAILURES_MAX = 1000;
@@ -123,6 +126,19 @@ public final class MirrorAudit implements Handler {
                                     body.resources().find(MirrorResource.TYPE, result.resourceName()).configs().stream()
                                             .map(config -> config.name())))
                             .toList();
+        }
+        if (((PrivateMessage) request).body() instanceof ScrubRequest scrub) {
+            ScrubResponse started = (ScrubResponse) ((PrivateMessage) response).body();
+            return List.of(Map.of(
+                    "error",
+                    MirrorError.nameOf(started.errorCode()),
+                    "bytesPerSecond",
+                    scrub.bytesPerSecond(),
+                    "nodes",
+                    started.nodes().stream()
+                            .filter(NodeScrub::running)
+                            .map(NodeScrub::node)
+                            .toList()));
         }
         if (((PrivateMessage) request).body() instanceof ApplyClusterMirrorsRequest apply) {
             return apply.dryRun()

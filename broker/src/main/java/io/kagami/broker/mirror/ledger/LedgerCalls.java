@@ -42,6 +42,12 @@ public interface LedgerCalls {
     /** The offsets of the records that have these identities, if any. */
     CompletionStage<List<Long>> locate(Set<String> identities);
 
+    /** Takes a {@code DAMAGED} entry from any replica. */
+    CompletionStage<Void> addLoss(LedgerEntry loss);
+
+    /** The unacknowledged {@code DAMAGED} entries. */
+    CompletionStage<List<LedgerEntry>> openLosses();
+
     CompletionStage<Counts> count(String mirror);
 
     /** Completes with the entries that were the mirror's and not acknowledged yet. */

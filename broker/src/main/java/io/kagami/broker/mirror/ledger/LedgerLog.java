@@ -122,6 +122,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     private final class Index implements GroupCommit.Contents<Adds> {
         private Map<Uuid, Stored> offsets = new LinkedHashMap<>();
         private volatile Acknowledgements acknowledgements = new Acknowledgements();
+        private volatile OpenLosses losses = new OpenLosses();
         private volatile DefectIndex defects = new DefectIndex(this::isAcknowledged);
         private Map<Counted, Long> counts = new HashMap<>();
         /** Number of entries by mirror and kind; any thread. */
@@ -133,6 +134,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
         @Override
         public void clear() {
+            losses = new OpenLosses();
             defects = new DefectIndex(this::isAcknowledged);
             acknowledgements = new Acknowledgements();
             offsets = new LinkedHashMap<>();
@@ -143,13 +145,18 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         public void replay(long offset, byte[] key, byte[] value) {
             String identity = new String(key, StandardCharsets.UTF_8);
             if (value == null) {
-                Acknowledgement.ofKey(identity).ifPresent(acknowledgements::apply);
+                Acknowledgement.ofKey(identity).ifPresent(this::acknowledge);
             } else if (LedgerJson.isReceipt(identity)) {
                 apply(offset, new Added(identity, null, null));
             } else {
                 String text = new String(value, StandardCharsets.UTF_8);
                 apply(offset, new Added(identity, LedgerJson.readEntry(text), hash(text)));
             }
+        }
+
+        private void acknowledge(Acknowledgement done) {
+            acknowledgements.apply(done);
+            losses.remove(done.entryId());
         }
 
         private void apply(long offset, Added added) {
@@ -169,6 +176,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                         added.entryIdOrNull(),
                         new Subject(entry.mirror(), entry.kind().name()));
                 counts.merge(new Counted(entry.mirror(), entry.kind()), 1L, Long::sum);
+                losses.add(added.entryIdOrNull(), entry);
                 if (entry.isDefect()) {
                     defects.add(added.entryIdOrNull(), entry);
                 }
@@ -243,7 +251,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         void acknowledge(Acknowledgement done) {
             byte[] key = done.key().getBytes(StandardCharsets.UTF_8);
             rows.add(new StoreRow(key, null));
-            changes.add(offset -> index.acknowledgements.apply(done));
+            changes.add(offset -> index.acknowledge(done));
             bytes += key.length;
         }
 
@@ -368,6 +376,24 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         Optional<DefectIndex> defects = shards.find(0).filter(Shard::isLoaded).map(shard -> shard.contents().defects);
         defects.ifPresent(index -> index.retain(id -> cluster.image().topic(id).isPresent()));
         return defects.map(DefectIndex::openFindings).orElse(List.of());
+    }
+
+    @Override
+    public CompletionStage<Void> addLoss(LedgerEntry loss) {
+        return shards.get(0).submit(adds -> {
+            adds.add(LedgerJson.identity(loss), LedgerJson.write(loss), loss);
+            return null;
+        });
+    }
+
+    @Override
+    public CompletionStage<List<LedgerEntry>> openLosses() {
+        return loaded().thenApply(shard -> shard.contents().losses.all());
+    }
+
+    /** Empty unless this broker leads the ledger. */
+    List<LedgerEntry> ledLosses() {
+        return shards.find(0).map(shard -> shard.contents().losses.all()).orElse(List.of());
     }
 
     /** Completes when the whole log is known to be committed. */

@@ -1,5 +1,6 @@
 package io.kagami.broker.mirror.ledger;
 
+import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.mirror.IncidentEntries;
@@ -13,6 +14,7 @@ import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LossLedger;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.Notice;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -40,6 +42,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     private final Cluster cluster;
     private final InternalTopic topic;
     private final LedgerLog local;
+    private final KnownDamage damage;
     private final IncidentDating dating;
     private final ShardRouter<LedgerCalls> router;
     /** By mirror, as of the last {@link #refreshCount}. */
@@ -48,12 +51,13 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     /** The entries that the metadata adds, by mirror and kind. */
     private volatile Map<String, Map<String, Long>> incidents = Map.of();
 
-    public LedgerStore(ShardContext node, InternalTopic topic, MeterRegistry registry) {
+    public LedgerStore(ShardContext node, InternalTopic topic, NodeCheck nodes, MeterRegistry registry) {
         this.cluster = node.cluster();
         this.topic = topic;
         this.dating = new IncidentDating(cluster, node.clock());
         this.local = new LedgerLog(node, topic, registry);
         this.router = new ShardRouter<>(cluster, node.calls(), topic.name(), LedgerCalls.class, local);
+        this.damage = new KnownDamage(cluster, nodes, this, node.clock());
     }
 
     /** Partitions must follow the cluster already. */
@@ -212,6 +216,27 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
                         failure instanceof TimeoutException
                                 ? new TimeoutException("the leader of " + topic.name() + " does not respond")
                                 : failure));
+    }
+
+    public KnownDamage knownDamage() {
+        return damage;
+    }
+
+    @Override
+    public CompletionStage<Map<String, List<Notice>>> damage() {
+        return damage.byTopic();
+    }
+
+    CompletionStage<Void> addLoss(LedgerEntry loss) {
+        return write(ledger -> ledger.addLoss(loss));
+    }
+
+    CompletionStage<List<LedgerEntry>> openLosses() {
+        return promptly(readIndex(LedgerCalls::openLosses));
+    }
+
+    List<LedgerEntry> ledLosses() {
+        return local.ledLosses();
     }
 
     public CompletionStage<Page> read(long fromOffset, boolean receipts) {

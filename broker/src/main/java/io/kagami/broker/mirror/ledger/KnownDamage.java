@@ -1,0 +1,147 @@
+package io.kagami.broker.mirror.ledger;
+
+import io.kagami.broker.check.NodeCheck;
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.repair.Repairs;
+import io.kagami.broker.scrub.ScrubStatus;
+import io.kagami.log.DamagedRange;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Joins the two places that know damage: a broker reports a range until it is repaired or in the ledger, and the ledger until it is
+ * acknowledged. The brokers are asked first, so that a range which moves meanwhile is not missed. Thread-safe; nothing blocks.
+ */
+public final class KnownDamage {
+    private static final int LISTED_MAX = 20;
+
+    private final Cluster cluster;
+    private final NodeCheck nodes;
+    private final LedgerStore ledger;
+    private final InstantSource clock;
+
+    KnownDamage(Cluster cluster, NodeCheck nodes, LedgerStore ledger, InstantSource clock) {
+        this.cluster = cluster;
+        this.nodes = nodes;
+        this.ledger = ledger;
+        this.clock = clock;
+    }
+
+    /** Fails during a rolling upgrade, because an earlier release cannot load a ledger with such an entry. */
+    public CompletionStage<Void> record(Repairs.Damage lost) {
+        ClusterImage image = cluster.image();
+        if (!image.brokers().hasFormat8()) {
+            return CompletableFuture.failedFuture(new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(), "the ledger records lost ranges once all nodes are upgraded"));
+        }
+        DamagedRange range = lost.range();
+        String action = "the stored batches were damaged and no intact copy was found; consumers skip them"
+                + (range.affectedOffset() < range.startOffset()
+                        ? "; the damage begins at offset " + range.startOffset()
+                                + ", and transactions that may have ended in it count as aborted"
+                        : "");
+        return ledger.addLoss(new LedgerEntry(
+                clock.millis(),
+                image.topic(lost.topicId()).map(TopicImage::mirror).orElse(""),
+                lost.topic(),
+                lost.topicId(),
+                lost.partition(),
+                LedgerEntry.Kind.DAMAGED,
+                range.affectedOffset(),
+                ScrubStatus.lastOffset(range),
+                range.endOffset(),
+                -1,
+                action,
+                null));
+    }
+
+    /** The unacknowledged losses, or a warning that the ledger cannot be read. */
+    public CompletionStage<List<MirrorFinding>> losses(Predicate<LedgerEntry> which) {
+        return ledger.openLosses()
+                .thenApply(losses -> findings(losses.stream().filter(which).toList()))
+                .exceptionally(failure -> List.of(new MirrorFinding(
+                        Severity.WARNING,
+                        "LEDGER",
+                        null,
+                        StatusCode.LEDGER_UNREADABLE.of(Texts.reason(Causes.of(failure))))));
+    }
+
+    /** The unacknowledged losses if this broker leads the ledger, so that one node reports each. */
+    public List<LedgerEntry> ledLosses() {
+        return ledger.ledLosses();
+    }
+
+    public static List<MirrorFinding> findings(List<LedgerEntry> losses) {
+        List<MirrorFinding> findings = new ArrayList<>();
+        losses.stream().limit(LISTED_MAX).forEach(loss -> findings.add(finding(loss)));
+        if (losses.size() > LISTED_MAX) {
+            findings.add(new MirrorFinding(
+                    Severity.ERROR,
+                    ScrubStatus.DAMAGE,
+                    null,
+                    StatusCode.FINDINGS_OMITTED.of(losses.size() - LISTED_MAX)));
+        }
+        return findings;
+    }
+
+    private static MirrorFinding finding(LedgerEntry loss) {
+        return new MirrorFinding(
+                Severity.ERROR,
+                ScrubStatus.DAMAGE,
+                loss.topic(),
+                StatusCode.DAMAGE_LOST
+                        .of(loss.firstOffset(), loss.lastOffset())
+                        .with("partition", loss.partition())
+                        .with(Notice.SUBJECTS, loss.topic() + "-" + loss.partition()));
+    }
+
+    public CompletionStage<List<MirrorFinding>> ofInternalTopics() {
+        return onBrokers().thenCompose(pending -> losses(loss -> OwnTopics.contains(loss.topic()))
+                .thenApply(lost -> Stream.concat(
+                                pending.stream()
+                                        .filter(found -> OwnTopics.contains(found.topic()))
+                                        .limit(LISTED_MAX),
+                                lost.stream())
+                        .toList()));
+    }
+
+    /** See {@link io.kagami.mirror.ports.LossLedger#damage}. */
+    CompletionStage<Map<String, List<Notice>>> byTopic() {
+        return onBrokers().thenCompose(pending -> ledger.openLosses().thenApply(lost -> Stream.concat(
+                        lost.stream()
+                                .filter(loss ->
+                                        cluster.image().topic(loss.topicId()).isPresent())
+                                .map(KnownDamage::finding),
+                        pending.stream())
+                .collect(Collectors.groupingBy(
+                        found -> OwnTopics.contains(found.topic()) ? "" : found.topic(),
+                        Collectors.mapping(MirrorFinding::notice, Collectors.toList())))));
+    }
+
+    private CompletionStage<List<MirrorFinding>> onBrokers() {
+        return nodes.collect().thenApply(responses -> responses.stream()
+                .flatMap(response -> response.report().findings().stream()
+                        .filter(found -> found.kind().equals(ScrubStatus.DAMAGE) && found.topic() != null)
+                        .map(found -> NodeCheck.located(response.node(), found)))
+                .toList());
+    }
+}
