@@ -179,6 +179,41 @@ groups:
           summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has offline logs or cannot be written."
           remedy: "Read the fault in /health/ready of the node, then free space or replace the disk."
 
+      - alert: KagamiLogDamaged
+        expr: kagami_log_damaged_offsets > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Offsets {{ $labels.first_offset }} to {{ $labels.last_offset }} of {{ $labels.topic }}-{{ $labels.partition }} are damaged on {{ $labels.instance }}."
+          remedy: "kagami storage scrub --status names what the repair waits for."
+
+      - alert: KagamiRecordsLostToDamage
+        expr: max by (job, topic, partition, first_offset, last_offset) (kagami_log_lost_offsets) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "Offsets {{ $labels.first_offset }} to {{ $labels.last_offset }} of {{ $labels.topic }}-{{ $labels.partition }} were damaged, and no intact copy was found."
+          remedy: "Review the loss with kagami ledger, and then add --acknowledge."
+
+      - alert: KagamiFileDamaged
+        expr: kagami_damaged_files > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} damaged files on {{ $labels.instance }} cannot be rewritten."
+          remedy: "/health/ready names the files. Check the disk, and then run kagami storage scrub."
+
+      - alert: KagamiScrubOverdue
+        expr: kagami_scrub_age_seconds > clamp_min(2 * kagami_scrub_interval_seconds, 86400)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has completed no scrub pass for {{ $value | humanizeDuration }}."
+          remedy: "Run kagami storage scrub --status. If the pass is too slow, raise log.scrub.io.max.bytes.per.second."
+
       - alert: KagamiDiskSpaceLow
         expr: kagami_log_directory_free_bytes / kagami_log_directory_capacity_bytes < 0.1
         for: 5m

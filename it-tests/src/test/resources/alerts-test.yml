@@ -150,6 +150,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="KagamiCleanerFailed"}', value: 1}
 
+  - name: damage and an overdue scrub
+    interval: 1m
+    input_series:
+      - {series: 'kagami_log_damaged_offsets{job="kagami", topic="t", partition="3", first_offset="5", last_offset="8"}', values: 4x6}
+      - {series: 'kagami_log_lost_offsets{job="kagami", topic="t", partition="3", first_offset="5", last_offset="8"}', values: 4x6}
+      - {series: 'kagami_damaged_files{instance="a"}', values: 1x6}
+      - {series: 'kagami_damaged_files{instance="b"}', values: 0x6}
+      - {series: 'kagami_scrub_age_seconds{instance="a"}', values: 1300000x6}
+      - {series: 'kagami_scrub_interval_seconds{instance="a"}', values: 604800x6}
+      - {series: 'kagami_scrub_age_seconds{instance="b"}', values: 80000x6}
+      - {series: 'kagami_scrub_interval_seconds{instance="b"}', values: 60x6}
+    promql_expr_test:
+      - expr: count without (alertstate, severity) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="KagamiLogDamaged", job="kagami", topic="t", partition="3", first_offset="5", last_offset="8"}', value: 1}
+          - {labels: '{alertname="KagamiRecordsLostToDamage", job="kagami", topic="t", partition="3", first_offset="5", last_offset="8"}', value: 1}
+          - {labels: '{alertname="KagamiFileDamaged", instance="a"}', value: 1}
+          - {labels: '{alertname="KagamiScrubOverdue", instance="a"}', value: 1}
+
   - name: the source is dismantled after a failover
     interval: 1m
     input_series:
