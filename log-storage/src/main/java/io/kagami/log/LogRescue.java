@@ -101,7 +101,7 @@ final class LogRescue {
             long size = Math.max(
                     file.size(), checksum.map(known -> known.digest().bytes()).orElse(0));
             boolean doubtful = size > file.size() || (!before.clean() && next > before.recoveryPoint());
-Survey survey = survey(file, size, base, next, doubtful);
+            Survey survey = survey(file, size, base, next, doubtful);
             if (checksum.isPresent() && !checksum.get().digest().equals(survey.digest())) {
                 Optional<HeaderCorrection> correction =
                         HeaderCorrection.find(file::read, checksum.get().digest());

@@ -110,7 +110,7 @@ class ProducerModelTest {
                 }
             }
             assertThat(log.offline()).isFalse();
-assertThat(log.view().damage()).isEmpty();
+            assertThat(log.view().damage()).isEmpty();
             directory.close();
         }
 

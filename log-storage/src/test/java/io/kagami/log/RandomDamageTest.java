@@ -1,7 +1,5 @@
 package io.kagami.log;
 
-import java.util.HashSet;
-import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.clean.Keyed;
@@ -15,8 +13,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -140,7 +140,7 @@ class RandomDamageTest {
             replica.close();
         }
         List<String> done = new ArrayList<>();
-Set<Path> hit = new HashSet<>();
+        Set<Path> hit = new HashSet<>();
         for (int i = 0; i < times; i++) {
             // Nothing reveals an offset that moves within a gap while its checksum is damaged too.
             String derived = times == 1 ? "[0-9]+[.].*" : "[0-9]+[.](.*index|snapshot)";
@@ -148,7 +148,9 @@ Set<Path> hit = new HashSet<>();
             if (!files.isEmpty()) {
                 Path file = files.get(random.nextInt(files.size()));
                 // After a crash, the epoch history comes from the batches, and a checksum corrects only one header.
-if (hit.add(file) || !state.equals("crashed")) { done.add(file.getFileName() + " " + damage(random, file)); }
+                if (hit.add(file) || !state.equals("crashed")) {
+                    done.add(file.getFileName() + " " + damage(random, file));
+                }
             }
         }
         if (state.equals("closed") || state.equals("crashed")) {

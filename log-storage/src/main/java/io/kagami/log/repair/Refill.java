@@ -34,8 +34,8 @@ public final class Refill {
     private final Set<Removals> removals = new HashSet<>();
     private String obstacle;
     private boolean missed;
-/** A donor's batch crosses the border of a range, so a neighbor of that range is misplaced. */
-private boolean overlaps;
+    /** A donor's batch crosses the border of a range, so a neighbor of that range is misplaced. */
+    private boolean overlaps;
     /** The lowest offset above the requested one at which a donor may have something. */
     private long resumeOffset;
 
@@ -132,13 +132,15 @@ private boolean overlaps;
             }
             boolean fits = base >= (batches.isEmpty() ? floor : reached) && end > offset && end <= to;
             boolean placeholder = Placeholders.is(bytes, at);
-if (!placeholder && !hasRightEpoch(BatchHeader.leaderEpoch(bytes, at), end, following, chunk)) { break; }
-if (!fits || placeholder) {
-overlaps |= !placeholder && end > offset;
-resumeOffset = Math.min(resumeOffset, end > offset ? end : to);
-break;
-}
-batches.add(bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)));
+            if (!placeholder && !hasRightEpoch(BatchHeader.leaderEpoch(bytes, at), end, following, chunk)) {
+                break;
+            }
+            if (!fits || placeholder) {
+                overlaps |= !placeholder && end > offset;
+                resumeOffset = Math.min(resumeOffset, end > offset ? end : to);
+                break;
+            }
+            batches.add(bytes.slice(at, BatchHeader.sizeInBytes(bytes, at)));
             reached = end;
         }
         return reached;
