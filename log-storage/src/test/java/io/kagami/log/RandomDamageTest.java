@@ -140,20 +140,21 @@ class RandomDamageTest {
             replica.close();
         }
         List<String> done = new ArrayList<>();
-        Set<Path> hit = new HashSet<>();
+        boolean stopped = state.equals("closed") || state.equals("crashed");
+Set<Path> hit = new HashSet<>();
         for (int i = 0; i < times; i++) {
             // Nothing reveals an offset that moves within a gap while its checksum is damaged too.
             String derived = times == 1 ? "[0-9]+[.].*" : "[0-9]+[.](.*index|snapshot)";
             List<Path> files = replica.files(random.nextInt(3) > 0 ? ".*[.]log" : derived);
             if (!files.isEmpty()) {
                 Path file = files.get(random.nextInt(files.size()));
-                // After a crash, the epoch history comes from the batches, and a checksum corrects only one header.
-                if (hit.add(file) || !state.equals("crashed")) {
+                // At a start, the epoch history comes from the batches, and a checksum corrects only one header.
+                if (hit.add(file) || !stopped) {
                     done.add(file.getFileName() + " " + damage(random, file));
                 }
             }
         }
-        if (state.equals("closed") || state.equals("crashed")) {
+        if (stopped) {
             replica.start();
         }
         return state + " " + done;

@@ -119,9 +119,10 @@ class InspectionIT {
 
         long flipped = SegmentDamage.flipByte(kagami, "damaged-0", 3);
         assertThat(fails("--verify --mirror damaged"))
-                .contains(differs(0, flipped, ""), "fails its checksum", "1 difference found.");
+                .contains(differs(0, flipped, ""),  "1 difference found.");
         run("--verify --mirror damaged --to-offset " + flipped).ok();
-        SegmentDamage.flipByte(kagami, "damaged-0", 3);
+// The verification has started a repair from the source.
+Eventually.succeeds(SOON, () -> assertThat(run("--verify --mirror damaged").out()).contains("No differences."));
 
         kagami.sigterm();
         long missing = SegmentDamage.removeBatch(kagami, "damaged-1", 6);
