@@ -7,8 +7,8 @@ import io.kagami.raft.StoredFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.Future;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -40,7 +40,7 @@ record MetadataScrub(Path directory, RaftLoop raft) {
         }
     }
 
-    private static <T> T await(Future<T> result) throws Pace.Stopped {
+    private static <T> T await(CompletableFuture<T> result) throws Pace.Stopped {
         try {
             return result.get();
         } catch (InterruptedException e) {
