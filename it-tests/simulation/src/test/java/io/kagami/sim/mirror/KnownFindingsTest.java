@@ -205,6 +205,20 @@ class KnownFindingsTest {
         });
     }
 
+    /** A drain compares the last batch of a topic that is fetched by name. */
+    @Test
+    void aDifferenceThatADrainFindsFailsTheCheck() {
+        simulate(1, Map.of(), () -> {
+            world.source.fetchVersion = 12;
+            world.crash(false);
+            world.run(5_000);
+            toggle(sourceBatch(29));
+            assertThat(Operator.errorOf(world.operator.drain("t0", 10_000))).isNotZero();
+            toggle(sourceBatch(29));
+            assertThat(reported()).containsExactly(Kind.COPY_DIFFERS);
+        });
+    }
+
     private static void overwriteFirstBatch(Node node, byte[] batch) {
         Path segment = node.machine().files().getPath(Node.DATA, "t0-0", "00000000000000000000.log");
         node.process().call(() -> {

@@ -130,6 +130,7 @@ final class Failover {
     private boolean isOpenFinding(LedgerEntry entry) {
         TopicImage topic = world.topic(entry.topic());
         return entry.isFinding()
+                && world.source.topics.containsKey(entry.topic())
                 && topic != null
                 && topic.mirrored()
                 && topic.id().equals(entry.topicId())
