@@ -45,7 +45,7 @@ public record LedgerEntry(
         CUT_CALLED_OFF,
         /** A start kept a log that a failover may have changed below its tail. The mark is the stop id. */
         COPY_SUSPECT,
-        /** A verification found a difference that the replicas share. The mark is the topic's incarnation. */
+        /** A verification or a drain found a difference that the replicas share. The mark is a metadata index at which the topic existed. */
         COPY_DIFFERS,
         /** A verification found a difference in one replica. The mark identifies the broker and what it had at the first offset. */
         REPLICA_DIFFERS,
