@@ -24,6 +24,7 @@ final class Catalogue {
         rows.addAll(LinkRow.all());
         rows.addAll(PushRow.ALL);
         rows.add(new VerifyRow());
+        rows.add(new ScrubRow());
         rows.add(new KillRow());
         rows.add(new LagRow(PACED_RATE));
         rows.add(new LagRow(FAST_RATE));

@@ -55,8 +55,16 @@ record ConsumeRow(String codec, boolean tls) implements Row {
     private Map<String, Double> read(String system, Lab lab, Pair pair) throws Exception {
         String topic = pair.filled(system, codec);
         Machine.settle();
-        long total = lab.options().brokerRecords();
-        Map<String, Object> config = pair.client(system, tls);
+        return read(
+                pair.client(system, tls),
+                topic,
+                lab.options().brokerRecords(),
+                lab.options().readSeconds(),
+                pair.pid(system));
+    }
+
+    /** Reads all {@code total} records at least once. */
+    static Map<String, Double> read(Map<String, Object> config, String topic, long total, int secondsMin, long pid) {
         config.putAll(Map.of(
                 ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false,
                 ConsumerConfig.MAX_POLL_RECORDS_CONFIG, POLL_RECORDS,
@@ -71,7 +79,7 @@ record ConsumeRow(String codec, boolean tls) implements Row {
             consumer.seekToBeginning(partitions);
             // connected and in the know before the clock starts
             partitions.forEach(consumer::position);
-            double cpu = ProcessUse.cpuSeconds(pair.pid(system));
+            double cpu = ProcessUse.cpuSeconds(pid);
             long began = System.nanoTime();
             long seen = 0;
             long bytes = 0;
@@ -87,9 +95,9 @@ record ConsumeRow(String codec, boolean tls) implements Row {
                         throw new IllegalStateException(seen + " of " + all + " records came");
                     }
                 }
-            } while (Wait.secondsSince(began) < lab.options().readSeconds());
+            } while (Wait.secondsSince(began) < secondsMin);
             double seconds = Wait.secondsSince(began);
-            return ProduceRow.figures(bytes, seen, seconds, ProcessUse.cpuSeconds(pair.pid(system)) - cpu);
+            return ProduceRow.figures(bytes, seen, seconds, ProcessUse.cpuSeconds(pid) - cpu);
         }
     }
 }

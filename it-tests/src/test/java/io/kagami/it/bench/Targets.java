@@ -110,6 +110,7 @@ final class Targets {
                 PushRow.LOCAL.name(),
                 PushRow.DISTANT.name(),
                 VerifyRow.NAME,
+                ScrubRow.NAME,
                 PRODUCE_16,
                 PRODUCE_128,
                 CONSUME,
@@ -337,6 +338,8 @@ final class Targets {
 
     private static void sizes(List<Target> all) {
         all.add(plain("verify against catch-up", Side.AT_LEAST, 0.5, 1, "x", VerifyRow.NAME, VerifyRow.SPEED));
+        all.add(plain("catch-up beside a scrub", Side.AT_LEAST, 0.95, 0.98, "x", ScrubRow.NAME, ScrubRow.CATCH_UP));
+        all.add(plain("produce beside a scrub", Side.AT_LEAST, 0.95, 0.98, "x", ScrubRow.NAME, ScrubRow.PRODUCE));
         all.add(plain("connections open in 256 MiB", Side.AT_LEAST, 2500, 2500, "", CONNECTIONS, "open"));
         all.add(plain("start of an empty broker", Side.AT_MOST, 1.5, 0.8, " s", START, "serving after s"));
         all.add(plain("RSS of an idle broker", Side.AT_MOST, 250, 150, " MiB", START, "idle RSS MiB"));
