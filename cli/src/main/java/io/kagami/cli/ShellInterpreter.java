@@ -22,7 +22,7 @@ final class ShellInterpreter {
     private static final Set<String> EXIT = Set.of("exit", "quit");
     private static final Map<String, String> UNAVAILABLE = Map.of(
             "server", "a broker needs a process of its own",
-            "storage", "it exports logs or works on the files of a stopped broker",
+            "storage", "it scrubs or exports logs, or works on the files of a stopped broker",
             "demo", "it starts brokers of its own",
             "completion", "its script is for bash or zsh",
             "shell", "it is already running");

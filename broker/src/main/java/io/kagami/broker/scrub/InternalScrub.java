@@ -5,12 +5,14 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.repair.Repairs;
 import io.kagami.broker.scrub.ScrubLogs.Log;
+import io.kagami.log.DamagedRange;
 import io.kagami.log.StorageFault;
 import io.kagami.log.clean.Pace;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,10 +55,14 @@ public final class InternalScrub implements AutoCloseable {
         }
         long repairedBefore = repaired();
         List<String> skipped = new ArrayList<>();
+        List<String> damaged = new ArrayList<>();
         try {
             for (Log log : logs.list()) {
                 if (OwnTopics.contains(log.topic())) {
                     scrub(log, skipped);
+                    if (isPending(log)) {
+                        damaged.add(log.name());
+                    }
                 }
             }
             for (long waitedMs = 0; repairs.isBusy() && waitedMs < REPAIR_WAIT_MS; waitedMs += POLL_MS) {
@@ -74,7 +80,11 @@ public final class InternalScrub implements AutoCloseable {
         }
         if (repaired() > repairedBefore) {
             findings.add(NodeFinding.ofNode(
-                    Severity.WARNING, ScrubStatus.DAMAGE, StatusCode.DAMAGE_REPAIRED.of(repaired() - repairedBefore)));
+                    Severity.WARNING,
+                    ScrubStatus.DAMAGE,
+                    StatusCode.DAMAGE_REPAIRED
+                            .of(repaired() - repairedBefore)
+                            .with(Notice.SUBJECTS, damaged.isEmpty() ? null : Texts.some(damaged))));
         }
         return findings;
     }
@@ -88,6 +98,13 @@ public final class InternalScrub implements AutoCloseable {
         } catch (StorageFault e) {
             skipped.add(log.name() + ": " + Texts.reason(e));
         }
+    }
+
+    private boolean isPending(Log log) {
+        return repairs.damage().stream()
+                .anyMatch(each -> each.topicId().equals(log.topicId())
+                        && each.partition() == log.partition()
+                        && each.range().state() == DamagedRange.State.PENDING);
     }
 
     private long repaired() {

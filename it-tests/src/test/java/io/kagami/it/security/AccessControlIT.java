@@ -30,6 +30,7 @@ import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
+import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
 import io.kagami.protocol.PrivateApi;
@@ -115,6 +116,27 @@ class AccessControlIT {
                 .isEqualTo(operation.equals("ALTER"));
     }
 
+    @Test
+    void startingAScrubNeedsAlterOnTheClusterAndIsAudited() throws Exception {
+        try (Operator user = new Operator(kagami.scramClient("scrubber"))) {
+            acls("--add --cluster --allow-principal User:scrubber --operation Describe")
+                    .ok();
+            assertThat(isDenied(user, PrivateApi.DESCRIBE_SCRUB, "")).isFalse();
+            assertThat(isDenied(user, PrivateApi.START_SCRUB, "")).isTrue();
+            acls("--add --cluster --allow-principal User:scrubber --operation Alter")
+                    .ok();
+            assertThat(isDenied(user, PrivateApi.START_SCRUB, "")).isFalse();
+        }
+        Cli.kagami(
+                        "storage",
+                        "scrub",
+                        "--status",
+                        "--bootstrap-server",
+                        kagami.process().bootstrap())
+                .ok();
+        assertThat(kagami.audit("storage.scrub")).singleElement().asString().contains("\"User:scrubber\"");
+    }
+
     private static boolean isDenied(Operator user, PrivateApi api, String mirror) {
         Body request =
                 switch (api) {
@@ -125,6 +147,7 @@ class AccessControlIT {
                     case DESCRIBE_MIRROR_OPERATIONS -> new DescribeMirrorOperationsRequest(mirror, null);
                     case READ_MIRROR_LEDGER -> new ReadMirrorLedgerRequest(false, mirror, List.of(), 0);
                     case ACKNOWLEDGE_MIRROR_LEDGER -> new AcknowledgeMirrorLedgerRequest(mirror, List.of());
+                    case START_SCRUB, DESCRIBE_SCRUB -> new ScrubRequest(List.of(), 0);
                     case READ_MIRROR_STATES -> new ReadMirrorStatesRequest(mirror, List.of());
                     case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());
                     case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsRequest("source", List.of());
