@@ -141,7 +141,7 @@ class RandomDamageTest {
         }
         List<String> done = new ArrayList<>();
         boolean stopped = state.equals("closed") || state.equals("crashed");
-Set<Path> hit = new HashSet<>();
+        Set<Path> hit = new HashSet<>();
         for (int i = 0; i < times; i++) {
             // Nothing reveals an offset that moves within a gap while its checksum is damaged too.
             String derived = times == 1 ? "[0-9]+[.].*" : "[0-9]+[.](.*index|snapshot)";

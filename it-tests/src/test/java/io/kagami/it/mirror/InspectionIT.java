@@ -118,11 +118,11 @@ class InspectionIT {
                 .contains("No differences.");
 
         long flipped = SegmentDamage.flipByte(kagami, "damaged-0", 3);
-        assertThat(fails("--verify --mirror damaged"))
-                .contains(differs(0, flipped, ""),  "1 difference found.");
+        assertThat(fails("--verify --mirror damaged")).contains(differs(0, flipped, ""), "1 difference found.");
         run("--verify --mirror damaged --to-offset " + flipped).ok();
-// The verification has started a repair from the source.
-Eventually.succeeds(SOON, () -> assertThat(run("--verify --mirror damaged").out()).contains("No differences."));
+        // The verification has started a repair from the source.
+        Eventually.succeeds(
+                SOON, () -> assertThat(run("--verify --mirror damaged").out()).contains("No differences."));
 
         kagami.sigterm();
         long missing = SegmentDamage.removeBatch(kagami, "damaged-1", 6);
