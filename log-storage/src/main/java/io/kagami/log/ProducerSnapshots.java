@@ -176,6 +176,15 @@ final class ProducerSnapshots {
         }
     }
 
+    /** Removes those of segments that compaction has merged into the first one. The newest one stays. */
+    void removeMerged(long firstBase, long lastBase) throws IOException {
+        synchronized (filesLock) {
+            remove(files.subSet(firstBase, false, lastBase, true).stream()
+                    .filter(offset -> offset < files.last())
+                    .toList());
+        }
+    }
+
     /** Removes those that belong to no segment, but for the newest one and those a stop wrote behind the last segment's base. */
     void removeStray(List<Long> bases) throws IOException {
         synchronized (filesLock) {

@@ -614,6 +614,10 @@ final class SegmentedLog implements PartitionLog {
                 removals.onRemoved(removedEnd);
             }
             publish();
+            if (done && old.size() > 1) {
+                snapshots.removeMerged(
+                        old.get(0).baseOffset(), old.get(old.size() - 1).baseOffset());
+            }
             return done;
         } catch (IOException | InternalError e) {
             throw goOffline("replace segments of", e);

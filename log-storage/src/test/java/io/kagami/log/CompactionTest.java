@@ -25,6 +25,7 @@ import java.util.UUID;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
@@ -116,6 +117,21 @@ class CompactionTest {
         reopen();
         assertThat(CompactedView.uncommitted(log.view())).isEqualTo(rows);
         assertThat(compact().kind()).isEqualTo(Kind.NOTHING);
+    }
+
+    @Test
+    void mergedSegmentsLoseTheirProducerSnapshots() throws IOException {
+        fresh();
+        for (int i = 0; i < 30; i++) {
+            put("k", "v" + i);
+            compact();
+        }
+        try (Stream<Path> files = Files.list(root.resolve("orders-0"))) {
+            assertThat(files.map(Path::toString).filter(name -> name.endsWith(".snapshot")))
+                    .hasSizeBetween(1, 5)
+                    .allSatisfy(name -> assertThat(Path.of(name.replace(".snapshot", ".log")))
+                            .exists());
+        }
     }
 
     @Test
