@@ -311,7 +311,9 @@ public final class Broker implements AutoCloseable {
         MoveLoops moves = begun("moves", new MoveLoops(logs.moves(), partitions::movable));
         live.follow(now -> moves.bytesPerSecond(live.moveBytesPerSecond()));
         begun("housekeeping", new HousekeepingLoop(partitions, logs, moves, clocks, cleaning.retentionEveryMs()))
-                .start(() -> diskWatch.watch().task(config.metadataDir(), () -> member.checkpoint(partitions)));
+                .start(
+                        config.producerExpiryMs(),
+                        () -> diskWatch.watch().task(config.metadataDir(), () -> member.checkpoint(partitions)));
         if (cleaning.enabled()) {
             CleanerLoop cleaner =
                     begun("cleaner", cleaner(options.cleanerSettings(live.now().cleaning()), clocks.settled()));
@@ -574,6 +576,7 @@ public final class Broker implements AutoCloseable {
         exposition.addCertificates(security::certificateExpiry, cluster, credentials);
         partitions.phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
+        mirrors.retainLedger(options.ledgerRetentionMs(), clocks.settled());
         groups.openTransactions();
         commands = new CommandTable(
                 cluster,

@@ -4,6 +4,7 @@ import io.kagami.broker.api.coordinators.GroupOptions;
 import io.kagami.broker.api.coordinators.TxnOptions;
 import io.kagami.broker.api.mirrors.InspectionHandler.LazyTopic;
 import io.kagami.broker.clean.CleanerLoop;
+import io.kagami.broker.config.BrokerKey;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
@@ -88,6 +89,10 @@ final class BrokerOptions {
                 config.mirroring().stateReplicas(),
                 this::engineOptions,
                 credentials);
+    }
+
+    long ledgerRetentionMs() {
+        return Long.parseLong(BrokerKey.MIRROR_LEDGER_RETENTION.valueIn(config));
     }
 
     private EngineOptions engineOptions() {

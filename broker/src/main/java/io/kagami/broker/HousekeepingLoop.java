@@ -22,6 +22,7 @@ final class HousekeepingLoop implements AutoCloseable {
     private static final long FULL_RETENTION_EVERY_MS = 5_000;
     private static final long REMOVE_EVERY_MS = 1_000;
     private static final long EXPIRE_EVERY_MS = 600_000;
+    private static final long EXPIRE_EVERY_MS_MIN = 10_000;
     private static final long EVICTION_WARNING_EVERY_MS = 60_000;
     private static final long FLUSH_EVERY_MS = 500;
     private static final long HEAL_EVERY_MS = 3_000;
@@ -48,10 +49,13 @@ final class HousekeepingLoop implements AutoCloseable {
         this.thread = Platform.current().newLoop("housekeeping");
     }
 
-    void start(Runnable checkpointWatermarks) {
+    void start(long producerExpiryMs, Runnable checkpointWatermarks) {
         every(WATERMARKS_EVERY_MS, "Checkpointing the high watermarks", checkpointWatermarks);
         every(ROLL_EVERY_MS, "rolling segments", () -> partitions.rollDue(clock.millis()));
-        every(EXPIRE_EVERY_MS, "forgetting idle producers", () -> partitions.expireProducers(settled.millis()));
+        every(
+                Math.max(EXPIRE_EVERY_MS_MIN, Math.min(EXPIRE_EVERY_MS, producerExpiryMs)),
+                "forgetting idle producers",
+                () -> partitions.expireProducers(settled.millis()));
         every(EVICTION_WARNING_EVERY_MS, "Reporting evicted producers", ProducerMemory.PROCESS::warnIfEvicted);
         every(retentionEveryMs, "deleting old segments", () -> partitions.retain(settled.millis()));
         every(FULL_RETENTION_EVERY_MS, "Deleting old segments for a full disk", this::retainIfFull);

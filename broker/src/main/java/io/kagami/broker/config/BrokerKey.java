@@ -709,6 +709,12 @@ public enum BrokerKey {
             ints(1, 1000),
             Update.READ_ONLY,
             "Partition count of __mirror_state. Applies when the topic is created."),
+    MIRROR_LEDGER_RETENTION(
+            "mirror.ledger.retention.ms",
+            "31536000000",
+            longs(-1),
+            Update.READ_ONLY,
+            "Age at which receipts of past stops and acknowledged entries are deleted from the loss ledger; -1 keeps them."),
     MIRROR_STATE_REPLICAS(
             "mirror.state.topic.replication.factor",
             "3",

@@ -45,6 +45,7 @@ import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -167,6 +168,11 @@ public final class BrokerMirrors implements AutoCloseable {
     /** Synced offsets do not expire while their topic is mirrored; their retention starts at the stop. */
     public OffsetRetention offsetRetention() {
         return states::retentionStartMs;
+    }
+
+    /** See {@link LedgerStore#retain}. */
+    public void retainLedger(long retentionMs, InstantSource settled) {
+        ledger.retain(retentionMs, settled);
     }
 
     private void awaitStates() {

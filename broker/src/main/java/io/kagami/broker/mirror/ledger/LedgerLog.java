@@ -114,7 +114,11 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         index.numbers.forEach(
                 (key, number) -> open.put(new Subject(key.mirror(), key.kind().name()), number));
         incidents.values().forEach(subject -> open.merge(subject, 1L, Long::sum));
-        index.acknowledgements.counts(incidents).forEach((subject, number) -> open.merge(subject, -number, Long::sum));
+        index.acknowledgements
+                .counts(incidents)
+                .forEach((subject, number) -> open.computeIfPresent(subject, (same, all) -> all - number));
+        meters.retain(subject ->
+                open.containsKey(subject) || cluster.image().mirrors().containsKey(subject.mirror()));
         meters.publishUnacknowledged(open);
     }
 
@@ -125,6 +129,8 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         private volatile OpenLosses losses = new OpenLosses();
         private volatile DefectIndex defects = new DefectIndex(this::isAcknowledged);
         private Map<Counted, Long> counts = new HashMap<>();
+        /** The entries that have expired in this tenure, which the counters still include. */
+        private final Map<Counted, Long> expired = new HashMap<>();
         /** Number of entries by mirror and kind; any thread. */
         private volatile Map<Counted, Long> numbers = Map.of();
 
@@ -183,9 +189,20 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             }
         }
 
+        private void expire(String identity, LedgerEntry entry) {
+            Uuid id = offsets.remove(hash(identity)).entryIdOrNull();
+            defects.remove(id, entry.topicId(), entry.partition());
+            acknowledgements.onWithdrawn(id);
+            Counted counted = new Counted(entry.mirror(), entry.kind());
+            counts.computeIfPresent(counted, (same, number) -> number == 1 ? null : number - 1);
+            expired.merge(counted, 1L, Long::sum);
+        }
+
         /** False when it was known. */
         private boolean remember(Uuid hash, Stored stored) {
-            if (offsets.putIfAbsent(hash, stored) != null) {
+            // The retention appends a receipt again before it deletes the first copy.
+            if ((stored.entryIdOrNull() == null ? offsets.put(hash, stored) : offsets.putIfAbsent(hash, stored))
+                    != null) {
                 return false;
             }
             if (offsets.size() > IDENTITIES_MAX) {
@@ -202,7 +219,8 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
         private void publish() {
             numbers = Map.copyOf(counts);
-            counts.forEach((tags, number) -> meters.publish(tags.mirror(), tags.kind(), number));
+            counts.forEach((tags, number) ->
+                    meters.publish(tags.mirror(), tags.kind(), number + expired.getOrDefault(tags, 0L)));
             published = this;
             publishUnacknowledged();
         }
@@ -439,6 +457,58 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         return readable().thenApply(shard -> entryIds.stream()
                 .map(shard.contents().acknowledgements::state)
                 .toList());
+    }
+
+    /** Deletes the records from before that time; see {@link LedgerRetention}. It does nothing unless this broker leads the ledger. */
+    CompletionStage<Void> expire(long cutoffMs) {
+        Shard<Adds, Index> shard = shards.find(0).filter(Shard::isLoaded).orElse(null);
+        if (shard == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return shard.submit(adds -> release(LedgerRetention.olderThan(cutoffMs, shard.partition()), adds))
+                .thenCompose(endOffset -> endOffset < 0
+                        ? CompletableFuture.completedFuture(null)
+                        : shard.partition().deleteRecords(endOffset).thenCompose(deleted -> expire(cutoffMs)));
+    }
+
+    /** Returns the end offset of the rows that may be deleted once the batch is committed, or -1 if there are none. */
+    private long release(List<LedgerRetention.Row> rows, Adds adds) {
+        long endOffset = -1;
+        for (int i = 0; i < rows.size() && release(rows.get(i), adds); i++) {
+            endOffset = rows.get(i).offset() + 1;
+        }
+        adds.index.publish();
+        return endOffset;
+    }
+
+    private boolean release(LedgerRetention.Row row, Adds adds) {
+        Index index = adds.index;
+        if (row.text() == null) {
+            Acknowledgement.ofKey(row.key())
+                    .filter(done -> incidentEntries.containsKey(done.entryId()))
+                    .ifPresent(adds::acknowledge);
+            return true;
+        }
+        Stored stored = index.offsets.get(hash(row.key()));
+        if (stored == null || stored.offset() != row.offset()) {
+            return true; // It was withdrawn or appended again, or it is a withdrawal.
+        }
+        if (LedgerJson.isReceipt(row.key())) {
+            if (LedgerRetention.isNeeded(LedgerJson.readReceipt(row.text()), cluster.image())) {
+                adds.write(row.key(), row.text(), null, Optional.of(row.text()));
+            } else {
+                index.offsets.remove(hash(row.key()));
+            }
+            return true;
+        }
+        LedgerEntry entry = LedgerJson.readEntry(row.text());
+        // A withdrawal in the same batch would lower the count a second time.
+        if (adds.texts.containsKey(row.key())
+                || LedgerRetention.isNeeded(entry, index.isAcknowledged(stored.entryIdOrNull()), cluster.image())) {
+            return false;
+        }
+        index.expire(row.key(), entry);
+        return true;
     }
 
     private static String textAt(Partition partition, Known found) {

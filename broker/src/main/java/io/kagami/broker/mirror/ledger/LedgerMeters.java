@@ -7,9 +7,11 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 
 /** Counts the entries of the loss ledger. Only the ledger's leader exports the counters, so their sum over the nodes is correct. Thread-safe. */
 final class LedgerMeters {
@@ -52,12 +54,23 @@ final class LedgerMeters {
         }
     }
 
+    /** Removes the meters of all other subjects. */
+    synchronized void retain(Predicate<Subject> kept) {
+        for (Meter meter : List.copyOf(meters)) {
+            Subject subject =
+                    new Subject(meter.getId().getTag("mirror"), meter.getId().getTag("kind"));
+            if (!kept.test(subject)) {
+                registry.remove(meter);
+                meters.remove(meter);
+                gauged.remove(subject);
+            }
+        }
+    }
+
     /** Removes the meters if this broker no longer leads the ledger. */
     synchronized void follow() {
         if (!leading.getAsBoolean()) {
-            meters.forEach(registry::remove);
-            meters.clear();
-            gauged.clear();
+            retain(subject -> false);
         }
     }
 }

@@ -16,6 +16,7 @@ import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.InstantSource;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     private final InternalTopic topic;
     private final LedgerLog local;
     private final KnownDamage damage;
+    private final LedgerRetention retention;
     private final IncidentDating dating;
     private final ShardRouter<LedgerCalls> router;
     /** By mirror, as of the last {@link #refreshCount}. */
@@ -56,6 +58,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
         this.topic = topic;
         this.dating = new IncidentDating(cluster, node.clock());
         this.local = new LedgerLog(node, topic, registry);
+        this.retention = new LedgerRetention(local);
         this.router = new ShardRouter<>(cluster, node.calls(), topic.name(), LedgerCalls.class, local);
         this.damage = new KnownDamage(cluster, nodes, this, node.clock());
     }
@@ -71,6 +74,13 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
             dating.follow();
             counts.keySet().retainAll(after.mirrors().keySet());
         });
+    }
+
+    /** Deletes expired records from now on, whenever this broker leads the ledger. A negative retention keeps all. */
+    public void retain(long retentionMs, InstantSource settled) {
+        if (retentionMs >= 0) {
+            retention.schedule(retentionMs, settled);
+        }
     }
 
     private <T> CompletionStage<T> write(Function<LedgerCalls, CompletionStage<T>> change) {
@@ -261,6 +271,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     /** Before the partitions close. What is being written still ends. */
     @Override
     public void close() {
+        retention.close();
         local.close();
     }
 }
