@@ -149,6 +149,8 @@ final class Mix {
         if (shortTimeouts) {
             settings.put("replica.lag.time.max.ms", "4000");
             settings.put("leader.imbalance.check.interval.seconds", "10");
+            settings.put("offsets.retention.minutes", "1");
+            settings.put("offsets.retention.check.interval.ms", "2000");
         }
         return settings;
     }
