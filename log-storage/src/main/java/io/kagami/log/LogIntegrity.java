@@ -57,6 +57,10 @@ public final class LogIntegrity {
             }
         }
         if (exam.isActive() && !needsRepair()) {
+            onWriter(writer, () -> {
+                log.repair(log.chain()::markFirstSegment);
+                return null;
+            });
             // Above the recovery point, a start after a crash would take later damage for a torn write and truncate
             // there.
             log.force();

@@ -121,7 +121,7 @@ final class LogLoader implements SegmentLoad.Sink {
         List<Path> listing = new SwapRecovery(disk, directory).run();
         List<Long> bases = List.copyOf(segmentBases(listing));
         refuseIfGone(bases, listing, before);
-        removeOrphans(bases, listing, FileNames.INDEX, FileNames.TIME_INDEX);
+
         removeLeftovers(listing);
         removedEnd = RemovalCheckpoint.read(disk, directory);
         digest = DigestCheckpoint.read(disk, directory);
@@ -137,7 +137,12 @@ final class LogLoader implements SegmentLoad.Sink {
         try {
             // Only now, because these files tell a rescue how the transactions of a missing segment ended.
             snapshots.removeStray(bases);
-            removeOrphans(bases, listing, FileNames.TXN_INDEX, FileNames.CHECKSUM);
+            removeOrphans(bases, listing);
+            OptionalLong marked = FirstSegmentMark.find(listing);
+            long first = state.segments().get(0).baseOffset();
+            if (marked.isPresent() && marked.getAsLong() != first) {
+                new FirstSegmentMark(disk, directory).move(marked.getAsLong(), first);
+            }
         } catch (IOException e) {
             for (Segment segment : state.segments().all()) {
                 segment.close();
@@ -335,18 +340,16 @@ final class LogLoader implements SegmentLoad.Sink {
         }
     }
 
-    /** After a crash, retention may have deleted the first segments, but it leaves no index behind without a {@code .log.deleted} file. */
+    /** After a crash, the checkpoints may predate retention, so only the {@link FirstSegmentMark} counts. */
     static OptionalLong missingFirstSegment(Path directory, List<Path> listing, long firstBase, Before before) {
-        OptionalLong orphan = listing.stream()
-                .flatMapToLong(file -> FileNames.baseOffset(file, FileNames.INDEX).stream())
-                .filter(base -> base < firstBase && base >= before.unbrokenFrom() && firstBase > before.startOffset())
-                .filter(base -> !listing.contains(FileNames.of(directory, base, FileNames.LOG + FileNames.DELETED)))
-                .min();
-        boolean checkpointed =
-                before.clean() || (orphan.isEmpty() && listing.contains(directory.resolve(FIRST_MISSING)));
+        OptionalLong marked = FirstSegmentMark.find(listing);
+        if (marked.isPresent()) {
+            return firstBase > Math.max(marked.getAsLong(), before.startOffset()) ? marked : OptionalLong.empty();
+        }
+        boolean checkpointed = before.clean() || listing.contains(directory.resolve(FIRST_MISSING));
         return checkpointed && before.unbrokenFrom() >= 0 && firstBase > before.unbrokenFrom()
                 ? OptionalLong.of(before.unbrokenFrom())
-                : orphan;
+                : OptionalLong.empty();
     }
 
     private Damage missing(long from, long to) {
@@ -362,9 +365,9 @@ final class LogLoader implements SegmentLoad.Sink {
         }
     }
 
-    private void removeOrphans(List<Long> bases, List<Path> listing, String... suffixes) throws IOException {
+    private void removeOrphans(List<Long> bases, List<Path> listing) throws IOException {
         for (Path file : listing) {
-            for (String suffix : suffixes) {
+            for (String suffix : Segment.DERIVED) {
                 OptionalLong base = FileNames.baseOffset(file, suffix);
                 if (base.isPresent() && Collections.binarySearch(bases, base.getAsLong()) < 0) {
                     remove(file);

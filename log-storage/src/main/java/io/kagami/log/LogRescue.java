@@ -66,7 +66,8 @@ final class LogRescue {
     private void rescueAll(List<Path> listing) throws IOException, Pace.Stopped {
         NavigableSet<Long> bases = LogLoader.segmentBases(listing);
         if (bases.isEmpty()) {
-            long base = Math.max(before.startOffset(), before.unbrokenFrom());
+            long base = Math.max(
+                    before.startOffset(), FirstSegmentMark.find(listing).orElse(before.unbrokenFrom()));
             fillGap(base, Math.max(base, knownEnd), true);
             return;
         }

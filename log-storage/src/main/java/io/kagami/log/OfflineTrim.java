@@ -96,8 +96,7 @@ public final class OfflineTrim implements AutoCloseable {
             disk.forceDirectory(directory);
             for (long base : baseOffsets(directory)) {
                 if (base < cut.toOffset()) {
-                    // An index without its segment would count as evidence of a loss.
-                    Segment.deleteDerivedFiles(disk, directory, base, "");
+                    new FirstSegmentMark(disk, directory).delete(base);
                     Segment.deleteFiles(disk, directory, base);
                     disk.forceDirectory(directory);
                 }

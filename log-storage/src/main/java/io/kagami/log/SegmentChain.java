@@ -30,6 +30,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
     private final Disk disk;
     private final Path directory;
     private final RemovedSegments removed;
+    private final FirstSegmentMark mark;
     private SegmentSettings settings;
     private SegmentList segments;
     private Segment active;
@@ -41,6 +42,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         this.disk = disk;
         this.directory = directory;
         this.removed = removed;
+        this.mark = new FirstSegmentMark(disk, directory);
         this.settings = settings;
         use(segments);
     }
@@ -133,6 +135,14 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
         Segment next = Segment.create(disk, directory, baseOffset, ample, nowMs);
         directoryChanged = true;
         use(segments.plus(next));
+        markFirstSegment();
+    }
+
+    /** The loss of a sole segment needs no mark, because the recovery point reveals it. */
+    void markFirstSegment() throws IOException {
+        if (segments.count() > 1) {
+            mark.create(segments.get(0).baseOffset());
+        }
     }
 
     /**
@@ -204,6 +214,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
 
     /** Removes all segments durably and begins anew at an offset. */
     void restartAt(long offset, long nowMs) throws IOException {
+        mark.delete(segments.get(0).baseOffset());
         removeFrom(0);
         use(SegmentList.of(List.of(Segment.create(disk, directory, offset, settings, nowMs))));
         // an empty log is not forced again, and this file's name is all that tells where it begins
@@ -230,6 +241,7 @@ final class SegmentChain implements RecoveryPoint.DirectoryForce {
      * Files that are missing are passed over (KAFKA-6324).
      */
     void delete(List<Segment> dropped, long nowMs, long delayMs) throws IOException {
+        mark.move(dropped.get(0).baseOffset(), segments.get(0).baseOffset());
         for (Segment segment : dropped) {
             segment.detach();
             Segment.rename(disk, directory, segment.baseOffset(), "", FileNames.DELETED, false);

@@ -56,7 +56,7 @@ class ManyLogsTest {
     }
 
     @Test
-    void aSmallLogHasThreeFilesAndThreeFsyncsFromCreationToShutdown() {
+    void aSmallLogHasFourFilesAndThreeFsyncsFromCreationToShutdown() {
         try (FileLogDirectory directory = filled(10)) {
             directory.checkpoint();
             assertFsyncsPerLog(2);
@@ -68,7 +68,7 @@ class ManyLogsTest {
             assertFsyncsPerLog(1);
         }
         assertFsyncsPerLog(0);
-        assertThat(root.resolve("t-0").toFile().list()).hasSize(3);
+        assertThat(root.resolve("t-0").toFile().list()).hasSize(4);
         try (FileLogDirectory directory = open()) {
             assertThat(directory.stoppedCleanly(FIRST)).isTrue();
             LogView view = directory.get(FIRST).orElseThrow().view();

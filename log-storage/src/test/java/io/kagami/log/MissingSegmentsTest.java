@@ -101,7 +101,7 @@ class MissingSegmentsTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"[0-9]+[.]log, 0, 14", "0*0[.]log, 0, 4", "0*4[.].*, 4, 8"})
+    @CsvSource({"[0-9]+[.]log, 0, 14", "0*0[.].*, 0, 4", "0*4[.].*, 4, 8"})
     void soDoThoseAfterACrash(String files, long from, long to) throws IOException {
         sevenBatches();
         remove(files);

@@ -23,7 +23,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class Segment {
     private static final Logger LOG = LoggerFactory.getLogger(Segment.class);
-    private static final List<String> DERIVED =
+    public static final List<String> DERIVED =
             List.of(FileNames.CHECKSUM, FileNames.INDEX, FileNames.TIME_INDEX, FileNames.TXN_INDEX);
 
     private final Disk disk;
