@@ -184,7 +184,7 @@ class LogDirsTest {
     }
 
     @Test
-    void groupsWhoseLogIsDamagedAreNamedWithWhatToDo() throws IOException {
+    void groupsWhoseOnlyLogIsDamagedWorkAgainAndTheLossIsNamed() throws IOException {
         create("t", 1);
         create("__consumer_offsets", 1);
         OffsetCommitRequestTopic topic = new OffsetCommitRequestTopic().setName("t");
@@ -208,15 +208,18 @@ class LogDirsTest {
         bytes[70] ^= 1;
         Files.write(log, bytes);
         start();
-        soon(() -> assertThat(readiness())
-                .startsWith("ready\nbut __consumer_offsets-0 cannot be read, and what it holds is not available: ")
-                .contains("checksum")
-                .endsWith(
-                        "To go on without it, stop the broker, remove the directory __consumer_offsets-0 and start\n"));
+        soon(() -> assertThat(((OffsetCommitResponseData) client.call(ApiKeys.OFFSET_COMMIT, 8, commit))
+                        .topics()
+                        .get(0)
+                        .partitions()
+                        .get(0)
+                        .errorCode())
+                .isZero());
+        soon(() -> assertThat(readiness()).contains("__consumer_offsets-0"));
     }
 
     @Test
-    void whoReadsDamagedBytesIsToldAndNotKeptWaiting() throws IOException {
+    void aConsumerOfDamagedBytesRetriesUntilTheLossIsEstablished() throws IOException {
         create("t", 1);
         ProduceRequestData produce =
                 new ProduceRequestData().setAcks((short) -1).setTimeoutMs(10_000);
@@ -235,7 +238,16 @@ class LogDirsTest {
                         .setTopic("t")
                         .setPartitions(List.of(new FetchPartition().setPartitionMaxBytes(1000))));
         FetchResponseData answer = (FetchResponseData) client.call(ApiKeys.FETCH, 12, fetch);
-        assertThat(answer.responses().get(0).partitions().get(0).errorCode()).isEqualTo(Errors.CORRUPT_MESSAGE.code());
+        assertThat(answer.responses().get(0).partitions().get(0).errorCode())
+                .isEqualTo(Errors.KAFKA_STORAGE_ERROR.code());
+        soon(() -> assertThat(((FetchResponseData) client.call(ApiKeys.FETCH, 12, fetch))
+                        .responses()
+                        .get(0)
+                        .partitions()
+                        .get(0)
+                        .errorCode())
+                .isZero());
+        soon(() -> assertThat(readiness()).contains("t-0"));
     }
 
     /** Fails when the status is not 200. */

@@ -64,8 +64,17 @@ class ReplicaFetcherTest {
     }
 
     private static Assignment follower(CompletableFuture<Void> applied) {
-        LogView view =
-                stub(LogView.class, Map.of("startOffset", any -> 0L, "endOffset", any -> 5L, "lastEpoch", any -> 0));
+        LogView view = stub(
+                LogView.class,
+                Map.of(
+                        "startOffset",
+                        any -> 0L,
+                        "endOffset",
+                        any -> 5L,
+                        "intactEndOffset",
+                        any -> 5L,
+                        "lastEpoch",
+                        any -> 0));
         return new Assignment(
                 stub(Replica.class, Map.of("view", any -> view, "leaderEpoch", any -> 1, "replicate", any -> applied)),
                 1);
