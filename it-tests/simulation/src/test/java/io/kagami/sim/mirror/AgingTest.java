@@ -74,7 +74,8 @@ class AgingTest {
     private static final String START_TIME = "start, simulated ms";
 
     private static final String HEAP = "live heap, bytes";
-    private static final Set<String> METADATA_LOG = Set.of("Entry.data", "RingHead.ring", "AppliedLog.recent");
+    private static final Set<String> METADATA_LOG =
+            Set.of("Entry.data", "RingHead.ring", "AppliedLog.recent", "LogFiles.recent");
 
     /** The metadata keeps a fixed number of deleted topics and ended operations, and a fetcher two names per partition. */
     private static final Set<String> BOUNDED_HISTORY =
