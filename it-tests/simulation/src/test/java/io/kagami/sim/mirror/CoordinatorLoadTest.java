@@ -18,8 +18,13 @@ import org.junit.jupiter.api.Test;
 /** What a coordinator requests for many topics, and how it treats a leader that responds slowly. */
 class CoordinatorLoadTest {
     private static void mirror(MirrorWorld world, int topics) {
+        mirror(world, topics, 1);
+    }
+
+    private static void mirror(MirrorWorld world, int topics, int partitions) {
         for (int i = 0; i < topics; i++) {
-            world.source.produce(world.source.create("t" + i, 1).partitions.get(0));
+            world.source.produce(
+                    world.source.create("t" + i, partitions).partitions.get(0));
         }
         world.startMirror();
         world.awaitEqual();
@@ -80,8 +85,7 @@ class CoordinatorLoadTest {
     private static Node slowDownLeader(MirrorWorld world, int delayMs) {
         Node coordinator = world.world.node(
                 world.auditor.image().coordinatorShard(MIRROR).orElseThrow().leader());
-        Node slow = Stream.of("t0", "t1", "t2")
-                .map(topic -> world.leader(topic, 0))
+        Node slow = Stream.of(world.leader("t0", 0), world.leader("t0", 1))
                 .filter(node -> node != coordinator)
                 .findFirst()
                 .orElseThrow();
@@ -96,7 +100,7 @@ class CoordinatorLoadTest {
     @Test
     void aStopNeedsNoForceForALeaderThatRespondsSlowly() {
         simulate(1, 3, Map.of("default.replication.factor", "1"), world -> {
-            mirror(world, 3);
+            mirror(world, 3, 2);
             world.operator.via(
                     slowDownLeader(world, 1_600),
                     () -> assertThat(ok(world.operator.stop("all")).topics()).hasSize(3));
@@ -106,7 +110,7 @@ class CoordinatorLoadTest {
     @Test
     void aForcedStopFinishesAlthoughEveryStatusRequestTimesOut() {
         simulate(1, 3, Map.of("default.replication.factor", "1"), world -> {
-            mirror(world, 3);
+            mirror(world, 3, 2);
             world.operator.via(slowDownLeader(world, 3_100), () -> {
                 world.operator.stop("all", Permit.FORCE);
                 world.await(
