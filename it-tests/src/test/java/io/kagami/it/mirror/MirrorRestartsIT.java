@@ -1,7 +1,6 @@
 package io.kagami.it.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.FullTier;
@@ -21,7 +20,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.junit.jupiter.api.AfterAll;
@@ -48,7 +46,7 @@ class MirrorRestartsIT extends OnScriptedSource {
     }
 
     @Test
-    void m35_aFlippedBitInAClosedSegmentIsReadByNobodyAndAMirrorFillsThePartitionAgain() throws IOException {
+    void m35_aFlippedBitInAClosedSegmentIsRepairedFromTheSourceWhileAConsumerWaits() throws IOException {
         source.lie((node, api, request, honest) -> {
             if (honest instanceof DescribeConfigsResponseData data) {
                 data.results().forEach(result -> result.configs()
@@ -70,19 +68,16 @@ class MirrorRestartsIT extends OnScriptedSource {
         assertThat(directory.toFile().list((dir, name) -> name.endsWith(".log")))
                 .as("segments")
                 .hasSizeGreaterThan(1);
+        byte[] intact = Files.readAllBytes(closed);
+        var records = Reading.all(kagami.bootstrap(), topic.name, "read_uncommitted");
+        kagami.sigterm();
         try (FileChannel file = FileChannel.open(closed, StandardOpenOption.WRITE)) {
             file.write(ByteBuffer.wrap(new byte[] {1}), 400_000);
         }
-        assertThatThrownBy(() -> Reading.all(kagami.bootstrap(), topic.name, "read_uncommitted"))
-                .hasStackTraceContaining("corrupt");
-        kagami.sigterm();
-        try (Stream<Path> files = Files.list(directory)) {
-            for (Path file : files.toList()) {
-                Files.delete(file);
-            }
-        }
-        Files.delete(directory);
         kagami.start();
+        assertThat(Reading.all(kagami.bootstrap(), topic.name, "read_uncommitted"))
+                .isEqualTo(records);
+        assertThat(closed).hasBinaryContent(intact);
         mirrored();
     }
 

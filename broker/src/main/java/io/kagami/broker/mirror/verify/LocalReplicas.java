@@ -137,7 +137,7 @@ final class LocalReplicas implements ReplicaLogs {
         long from = Math.max(range.from(), view.startOffset());
         try {
             Optional<LogSlice> found = from < Math.min(range.to(), view.endOffset())
-                    ? view.readVerified(from, range.to(), range.bytes(), true)
+                    ? view.read(from, range.to(), range.bytes(), true)
                     : Optional.empty();
             ByteBuf buffer = found.isPresent() ? copy(found.get()) : Unpooled.EMPTY_BUFFER;
             return new Lease(new Batches(from, view.endOffset(), buffer.nioBuffer(), null), buffer);
