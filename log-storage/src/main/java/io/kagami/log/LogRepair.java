@@ -158,7 +158,8 @@ final class LogRepair {
             return false;
         }
         try (Staging staging = new Staging(disk, directory)) {
-            stage(exam, staging, refill);
+            // The checksum also tells whether the offsets that no donor has were gaps.
+            stage(exam, staging, refill, false);
             if (!exam.expected().digest().equals(Optional.of(staging.digest()))) {
                 return false;
             }
@@ -170,7 +171,7 @@ final class LogRepair {
     /** @param copyMayFollow whether a donor that is unavailable now may supply a consistent copy later */
     private void patch(Examination exam, Refill refill, boolean copyMayFollow) throws IOException, Pace.Stopped {
         try (Staging staging = new Staging(disk, directory)) {
-            List<DamagedRange> missing = stage(exam, staging, refill);
+            List<DamagedRange> missing = stage(exam, staging, refill, true);
             if (exam.readFailure().isPresent() && refill.missedAny()) {
                 throw exam.readFailure().get();
             }
@@ -201,7 +202,7 @@ final class LogRepair {
         }
     }
 
-    private List<DamagedRange> stage(Examination exam, Staging staging, Refill refill)
+    private List<DamagedRange> stage(Examination exam, Staging staging, Refill refill, boolean placeholders)
             throws IOException, Pace.Stopped {
         List<Part> parts = exam.survey().parts();
         ProducerTable producers = commit.producersAt(exam.view(), exam.index());
@@ -210,8 +211,8 @@ final class LogRepair {
                     .filter(path -> exam.abortsUnchanged());
             LostOutcomes outcomes =
                     new LostOutcomes(disk, file, parts, index, log.snapshots().openAt(exam.endOffset()));
-            return new Patch(staging, exam.view().epochs(), producers, outcomes)
-                    .run(file, exam.baseOffset(), parts, refill, pace);
+            Patch patch = new Patch(staging, exam.view().epochs(), producers, outcomes);
+            return (placeholders ? patch : patch.withGaps()).run(file, exam.baseOffset(), parts, refill, pace);
         } finally {
             producers.discard();
         }

@@ -27,6 +27,7 @@ public final class Patch implements Refill.Sink {
     private final ProducerTable producers;
     private final LostOutcomes outcomes;
     private final List<DamagedRange> missing = new ArrayList<>();
+    private boolean leavesGaps;
 
     /** @param producers as they were at the segment's base offset; the patch advances them */
     public Patch(Staging staging, EpochHistory epochs, ProducerTable producers, LostOutcomes outcomes) {
@@ -34,6 +35,12 @@ public final class Patch implements Refill.Sink {
         this.epochs = epochs;
         this.producers = producers;
         this.outcomes = outcomes;
+    }
+
+    /** Stages nothing for the offsets that no donor has, so the caller must prove that the segment never had them. */
+    public Patch withGaps() {
+        leavesGaps = true;
+        return this;
     }
 
     /** Returns the ranges that have placeholders, as pending. */
@@ -81,6 +88,9 @@ public final class Patch implements Refill.Sink {
 
     @Override
     public void onMissing(long startOffset, long endOffset) throws IOException {
+        if (leavesGaps) {
+            return;
+        }
         long offset = startOffset;
         long affectedOffset = startOffset;
         for (Map.Entry<ProducerEntry, LostOutcomes.Outcome> ended :
