@@ -109,10 +109,11 @@ final class FetchReader {
         }
     }
 
-    /** Clients retry until damage is repaired, and the repair logs it once. */
+    /** Clients retry until damage is repaired, and the repair logs it once. Views are stale while it replaces a segment. */
     static void logFailure(Partition partition, long offset, Exception failure) {
-        boolean damage = failure instanceof StorageFault fault && fault.isDamage();
-        (damage ? LOG.atDebug() : LOG.atWarn())
+        boolean expected =
+                failure instanceof StaleViewException || (failure instanceof StorageFault fault && fault.isDamage());
+        (expected ? LOG.atDebug() : LOG.atWarn())
                 .setCause(failure)
                 .log("A fetch of {} at offset {} failed: {}", partition, offset, failure.getMessage());
     }
