@@ -2,6 +2,7 @@ package io.kagami.broker;
 
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.repair.Repairs;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -38,6 +39,10 @@ public final class BrokerAccess {
 
     public static SyncedOffsets syncedOffsets(Broker broker) {
         return (SyncedOffsets) field(field(broker, "runningMirrors"), "states");
+    }
+
+    public static Repairs repairs(Broker broker) {
+        return (Repairs) field(broker, "repairs");
     }
 
     private static Object field(Object owner, String name) {

@@ -25,8 +25,10 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** Blocking requests to the cluster from a process with a machine of its own. Any thread of the simulation may use it. Failures are {@link RequestFailed}. */
 public final class Client {
@@ -88,6 +90,20 @@ public final class Client {
         cluster.learn(List.of(
                 new Node(node, world.node(node).machine().address().getHostAddress(), io.kagami.sim.world.Node.PORT)));
         return await(() -> cluster.connect(node));
+    }
+
+    /** As a consumer, it rejects invalid batches. Only a node with fresh damage may send them. */
+    Records.Fetched verified(Records.Fetched fetched) {
+        try {
+            fetched.batches().forEach(RecordBatch::ensureValid);
+            return fetched;
+        } catch (CorruptRecordException e) {
+            Violation.require(
+                    world.node(fetched.leader()).hasFreshDamage(),
+                    Invariant.CONSISTENCY,
+                    () -> "Node " + fetched.leader() + " serves a corrupt batch: " + e.getMessage());
+            throw new RequestFailed(Errors.CORRUPT_MESSAGE, e.getMessage());
+        }
     }
 
     public int coordinator(byte keyType, String key) {

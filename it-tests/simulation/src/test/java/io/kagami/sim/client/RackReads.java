@@ -79,8 +79,8 @@ public final class RackReads {
         Optional<PartitionImage> before = imageOn(node, topicId, partition);
         FetchResponseData response = client.send(node.id(), request, FetchResponseData.class);
         RequestFailed.check(response.errorCode(), "Fetch");
-        Records.Fetched fetched = new Records.Fetched(
-                node.id(), response.responses().get(0).partitions().get(0));
+        Records.Fetched fetched = client.verified(new Records.Fetched(
+                node.id(), response.responses().get(0).partitions().get(0)));
         // If the node's metadata has changed meanwhile, it is unknown in which role it has responded.
         before.filter(image -> image.leader() != node.id() && before.equals(imageOn(node, topicId, partition)))
                 .ifPresent(image -> checkFollower(node, topicId, partition, image, fetched));

@@ -2,8 +2,10 @@ package io.kagami.sim.client;
 
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
@@ -18,6 +20,23 @@ public final class ReadCommitted {
     public record Entry(Record record, boolean aborted) {}
 
     private ReadCommitted() {}
+
+    /** The visible records of a whole log, judged by its markers alone. */
+    public static List<Record> visible(List<RecordBatch> log) {
+        List<Record> visible = new ArrayList<>();
+        Map<Long, ControlRecordType> outcomes = new HashMap<>();
+        for (int i = log.size() - 1; i >= 0; i--) {
+            RecordBatch batch = log.get(i);
+            for (Record record : batch) {
+                if (batch.isControlBatch()) {
+                    outcomes.put(batch.producerId(), ControlRecordType.parse(record.key()));
+                } else if (!batch.isTransactional() || outcomes.get(batch.producerId()) == ControlRecordType.COMMIT) {
+                    visible.add(record);
+                }
+            }
+        }
+        return visible.stream().sorted(Comparator.comparingLong(Record::offset)).toList();
+    }
 
     /** @param aborted the list of the Fetch response; null counts as empty */
     public static List<Entry> entries(

@@ -12,7 +12,9 @@ import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** The requests that write, read and delete the records of a partition. Each makes one attempt, at the leader that the client knows. */
@@ -21,6 +23,8 @@ public final class Records {
     public static final long LATEST = -1;
 
     private static final int TIMEOUT_MS = 5_000;
+    /** So small that most fetches begin within a segment, and need its indexes. */
+    private static final int CONSUME_BYTES = 1_500;
 
     /** The last version without the epoch bumps of KIP-890. */
     private static final int PRODUCE_VERSION = 11;
@@ -79,7 +83,25 @@ public final class Records {
         FetchResponseData.PartitionData data =
                 response.responses().get(0).partitions().get(0);
         RequestFailed.check(data.errorCode(), "Fetch from " + partition + " at " + offset);
-        return new Fetched(leader, data);
+        return client.verified(new Fetched(leader, data));
+    }
+
+    /** What a new {@code read_committed} consumer gets in the range. */
+    public List<Record> consume(TopicPartition partition, long from, long to) {
+        List<Record> visible = new ArrayList<>();
+        long position = from;
+        while (position < to) {
+            Fetched fetched = fetch(partition, position, IsolationLevel.READ_COMMITTED, CONSUME_BYTES);
+            List<RecordBatch> batches = fetched.batches();
+            if (batches.isEmpty() || batches.get(batches.size() - 1).nextOffset() <= position) {
+                throw new RequestFailed(Errors.OFFSET_NOT_AVAILABLE, partition + " has nothing at " + position);
+            }
+            ReadCommitted.entries(position, batches, fetched.data().abortedTransactions()).stream()
+                    .filter(entry -> !entry.aborted() && entry.record().offset() < to)
+                    .forEach(entry -> visible.add(entry.record()));
+            position = batches.get(batches.size() - 1).nextOffset();
+        }
+        return visible;
     }
 
     public long offset(TopicPartition partition, long timestamp, IsolationLevel isolation) {

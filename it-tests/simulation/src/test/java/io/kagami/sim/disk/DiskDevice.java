@@ -13,4 +13,9 @@ public interface DiskDevice {
      * {@link Error} (the process was killed). Closing, releasing a lock and access through a mapping do not call it.
      */
     void call(Volume volume, DiskCall call, Path path) throws IOException;
+
+    /** Whether the caller reads files as they were written. A check that uses a node's open files must not find damage for that node. */
+    default boolean hidesDamage() {
+        return false;
+    }
 }

@@ -3,7 +3,10 @@ package io.kagami.sim.disk;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import java.util.stream.LongStream;
 
 /** A regular file: its cached content, its durable content, and the changes between them. */
 final class FileInode extends Inode {
@@ -11,6 +14,9 @@ final class FileInode extends Inode {
 
     /** The channel that holds the lock, or null. */
     SimChannel lockHolder;
+
+    /** The bytes that were flipped or cut off, by position, until they are overwritten or truncated. */
+    final NavigableMap<Long, Byte> originals = new TreeMap<>();
 
     private final Pages cached;
     private final List<Change> unforced = new ArrayList<>();
@@ -65,6 +71,43 @@ final class FileInode extends Inode {
         }
     }
 
+    /** Returns the number of bytes read, which is 0 at the end. */
+    int read(ByteBuffer target, long position, boolean asWritten) {
+        if (!asWritten || originals.isEmpty()) {
+            return cached.read(target, position);
+        }
+        Pages written = cached.copy();
+        originals
+                .subMap(position, position + target.remaining())
+                .forEach((at, value) -> written.write(ByteBuffer.wrap(new byte[] {value}), at));
+        return written.read(target, position);
+    }
+
+    void flip(long position, int bit) {
+        byte value = byteAt(position);
+        byte original = originals.getOrDefault(position, value);
+        value ^= (byte) (1 << bit);
+        store(ByteBuffer.wrap(new byte[] {value}), position);
+        if (value != original) {
+            originals.put(position, original);
+        }
+        beginForce().run();
+    }
+
+    void shorten(long size) {
+        NavigableMap<Long, Byte> lost = new TreeMap<>(originals);
+        LongStream.range(size, size()).forEach(position -> lost.putIfAbsent(position, byteAt(position)));
+        resize(size, modifiedMs);
+        originals.putAll(lost);
+        beginForce().run();
+    }
+
+    private byte byteAt(long position) {
+        ByteBuffer value = ByteBuffer.allocate(1);
+        cached.read(value, position);
+        return value.get(0);
+    }
+
     /** Writes what fits, and advances the source by that much. */
     int write(ByteBuffer source, long position, long freeBytes, long nowMs) {
         int length = cached.fitting(position, source.remaining(), freeBytes);
@@ -83,12 +126,16 @@ final class FileInode extends Inode {
     /** A write through a mapping. It survives a power loss only after a force, or if the whole cached content does. */
     void store(ByteBuffer bytes, long position) {
         long before = cached.allocatedBytes();
+        if (!originals.isEmpty()) {
+            originals.subMap(position, position + bytes.remaining()).clear();
+        }
         cached.write(bytes, position);
         tree.usedBytes += cached.allocatedBytes() - before;
     }
 
     void resize(long size, long nowMs) {
         long before = cached.allocatedBytes();
+        originals.tailMap(size).clear();
         cached.resize(size);
         tree.usedBytes += cached.allocatedBytes() - before;
         unforced.add(new Resize(size));

@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileChannel.MapMode;
 import java.nio.channels.FileLock;
 import java.nio.channels.NonReadableChannelException;
 import java.nio.channels.NonWritableChannelException;
@@ -90,8 +91,12 @@ final class SimChannel extends FileChannel {
         file().resize(size, fileSystem.nowMs());
     }
 
+    boolean hidesDamage() {
+        return fileSystem.hidesDamage();
+    }
+
     private int readAt(ByteBuffer target, long position) throws IOException {
-        int read = file().cached().read(target, position);
+        int read = file().read(target, position, hidesDamage());
         return read == 0 && target.hasRemaining() ? -1 : read;
     }
 

@@ -78,6 +78,10 @@ public final class SimFileSystem extends FileSystem {
         return device.nowMs();
     }
 
+    boolean hidesDamage() {
+        return device.hidesDamage();
+    }
+
     void opened(SimChannel channel) {
         channels.add(channel);
     }

@@ -24,7 +24,7 @@ final class SimMapping implements Mapping {
     private ByteBuffer read(long position, int length) {
         check(position, length);
         ByteBuffer value = ByteBuffer.allocate(length);
-        file.cached().read(value, position);
+        file.read(value, position, channel.hidesDamage());
         return value;
     }
 
@@ -32,6 +32,10 @@ final class SimMapping implements Mapping {
         check(position, value.remaining());
         channel.requireWritable();
         if (position + value.remaining() > file.size()) {
+            if (!file.originals.isEmpty()) {
+                // The file was shortened under the mapping, and the write never reaches it.
+                return;
+            }
             throw new AssertionError("A mapped write at " + position + " is beyond the end of " + channel);
         }
         file.store(value, position);

@@ -29,6 +29,7 @@ final class Tree {
             if (inode instanceof FileInode file) {
                 copy = files.computeIfAbsent(
                         file, old -> new FileInode(target.tree, old.modifiedMs, content.apply(old)));
+                ((FileInode) copy).originals.putAll(file.originals);
             } else {
                 copy = new DirectoryInode(target.tree, inode.modifiedMs);
                 fill((DirectoryInode) copy, (DirectoryInode) inode, entries, content, files);

@@ -31,13 +31,16 @@ public enum Fault {
     REASSIGNMENT(OperatorFaults::reassign),
     PREFERRED_ELECTION(OperatorFaults::electPreferred),
 
+    /** Runs beside the faults that a seed draws, like the next one. */
+    CORRUPTION(faults -> faults.corruption().strike()),
+    SCRUB(faults -> faults.corruption().scrubAny()),
     /** Exceeds the fault budget, like the next one. */
     UNCLEAN_ELECTION(OperatorFaults::electUncleanly),
     SITE_POWER_LOSS(DiskFaults::sitePowerLoss);
 
     private static final Set<Fault> LOSSY = EnumSet.of(UNCLEAN_ELECTION, SITE_POWER_LOSS);
 
-    @SuppressWarnings("ImmutableEnumChecker") // a static method
+    @SuppressWarnings("ImmutableEnumChecker") // captures nothing
     final Consumer<Faults> routine;
 
     Fault(Consumer<Faults> routine) {
@@ -49,13 +52,17 @@ public enum Fault {
         return LOSSY.contains(this);
     }
 
+    boolean additional() {
+        return this == CORRUPTION || this == SCRUB;
+    }
+
     /** A random subset of the faults within the budget. A few kinds that recur find more than a uniform mix. */
     public static Set<Fault> draw(RandomGenerator random) {
         double share = 0.1 + 0.5 * random.nextDouble();
         Set<Fault> kinds = EnumSet.noneOf(Fault.class);
         while (kinds.isEmpty()) {
             Arrays.stream(values())
-                    .filter(kind -> !kind.lossy() && random.nextDouble() < share)
+                    .filter(kind -> !kind.lossy() && !kind.additional() && random.nextDouble() < share)
                     .forEach(kinds::add);
         }
         return kinds;

@@ -16,6 +16,9 @@ public final class FaultBudget {
     /** The damaged node is being repaired, and not merely about to be damaged. */
     private boolean repairing;
 
+    /** Its files may have damage that nothing has found yet. */
+    private boolean corrupted;
+
     private boolean exceeded;
 
     FaultBudget(World world) {
@@ -34,7 +37,7 @@ public final class FaultBudget {
 
     /** The node that has lost data and has not recovered yet. */
     public Optional<Node> damaged() {
-        if (repairing && Health.recovered(world)) {
+        if (repairing && !corrupted && Health.recovered(world)) {
             damaged = null;
             repairing = false;
         }
@@ -65,6 +68,21 @@ public final class FaultBudget {
         return image != null
                 && image.topics().values().stream().allMatch(topic -> topic.partitionImages().stream()
                         .allMatch(partition -> image.policy(topic).minIsr(partition) > 1));
+    }
+
+    /** As {@link #allowsDamage}, but the node counts as damaged at least until {@link #healed}. */
+    boolean allowsCorruption(Node node) {
+        boolean allowed = allowsDamage(node);
+        corrupted |= allowed;
+        return allowed;
+    }
+
+    Optional<Node> corrupted() {
+        return corrupted ? Optional.of(damaged) : Optional.empty();
+    }
+
+    void healed() {
+        corrupted = false;
     }
 
     void repairing() {

@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -34,7 +35,10 @@ public final class Faults {
     /** Nodes that a fault is stopping and starting, or whose disks it is changing. */
     private final Set<Node> claimed = new HashSet<>();
 
+    private final List<Runnable> repairs = new ArrayList<>();
+    private final Corruption corruption;
     private int active;
+    private int activeLossy;
     private boolean ending;
     private boolean exclusive;
 
@@ -44,6 +48,12 @@ public final class Faults {
         this.kinds = Set.copyOf(kinds);
         this.budget = new FaultBudget(world);
         this.operator = new Client(world, "operator", Duration.ofSeconds(8));
+        this.corruption = new Corruption(this);
+        corruption.watch();
+    }
+
+    public Corruption corruption() {
+        return corruption;
     }
 
     public FaultBudget budget() {
@@ -57,7 +67,8 @@ public final class Faults {
 
     /** Starts only some kinds. The others still occur as parts of these, such as a damaged disk in an outage. */
     public void run(long durationMs, Set<Fault> started) {
-        List<Fault> choices = started.stream().sorted().toList();
+        List<Fault> choices =
+                started.stream().filter(fault -> !fault.additional()).sorted().toList();
         int calmMs = 1_000 + random.nextInt(7_000);
         for (long endMs = world.scheduler().nowMs() + durationMs;
                 world.scheduler().nowMs() < endMs; ) {
@@ -68,19 +79,33 @@ public final class Faults {
                 // The kernel's writeback.
                 node.machine().drives().forEach(drive -> drive.volume().sync());
             }
-            if (!exclusive) {
+            if (!exclusive
+                    && started.contains(Fault.CORRUPTION)
+                    && (!corruption.occurred() || random.nextInt(3) == 0)) {
+                start(Fault.CORRUPTION);
+            }
+            if (!exclusive && !choices.isEmpty()) {
                 start(pick(choices));
+            }
+            if (!exclusive && started.contains(Fault.SCRUB)) {
+                start(Fault.SCRUB);
             }
             world.sleep(random.nextInt(calmMs));
         }
     }
 
-    /** Does not wait. */
+    /** Does not wait. A fault that exceeds the budget is skipped while it could destroy the only intact copy of a corrupted file. */
     public void start(Fault fault) {
+        int lossy = fault.lossy() ? 1 : 0;
+        if (fault.lossy() && budget.corrupted().isPresent()) {
+            return;
+        }
         active++;
+        activeLossy += lossy;
         world.scheduler().after(0, () -> {
             fault.routine.accept(this);
             active--;
+            activeLossy -= lossy;
         });
     }
 
@@ -93,7 +118,24 @@ public final class Faults {
 
     /** Breaks a node in a way that does not end by itself, and returns the repair. */
     public Runnable breakForGood(Node node) {
-        return PermanentFaults.apply(this, node);
+        Runnable repair = PermanentFaults.apply(this, node);
+        repairs.add(repair);
+        return () -> {
+            if (repairs.remove(repair)) {
+                repair.run();
+            }
+        };
+    }
+
+    /** Ends the permanent faults, and those of all disks. */
+    public void repairAll() {
+        repairs.forEach(Runnable::run);
+        repairs.clear();
+        world.nodes().forEach(node -> node.machine().drives().forEach(Drive::repair));
+    }
+
+    boolean losesRecords() {
+        return activeLossy > 0;
     }
 
     /** The duration of a fault: often shorter than the cluster's timeouts, often longer. */
@@ -131,6 +173,9 @@ public final class Faults {
     }
 
     void backUp(Node node) {
+        if (budget.corrupted().equals(Optional.of(node))) {
+            return;
+        }
         node.machine()
                 .drives()
                 .forEach(drive -> backups.put(drive, drive.volume().copy()));

@@ -1,6 +1,7 @@
 package io.kagami.sim.replication;
 
 import io.kagami.sim.client.RackReads;
+import io.kagami.sim.fault.Corruption;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.world.Node;
 import java.util.EnumSet;
@@ -87,6 +88,7 @@ final class Mix {
         groups = false;
         recycling = false;
         racks = false;
+        faults.removeAll(Set.of(Fault.CORRUPTION, Fault.SCRUB));
         finalForceMs = 0;
         ending = Ending.BROKEN_AFTER_RECOVERY;
     }
@@ -120,6 +122,9 @@ final class Mix {
         if (shortTimeouts) {
             settings.put("replica.lag.time.max.ms", "4000");
             settings.put("leader.imbalance.check.interval.seconds", "10");
+        }
+        if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
+            settings.putAll(Corruption.SETTINGS);
         }
         if (racks) {
             settings.putAll(RackReads.SETTINGS);

@@ -113,6 +113,19 @@ class ReplicationMutantsTest {
                             "nowMs + timeoutMs + voteFlushMs + random.nextLong(spreadMs + 1)",
                             "nowMs - voteFlushMs + timeouts.electionMs() + random.nextLong(100)")),
             mutant(
+                    "the scrub does not verify CRCs",
+                    Set.of(Invariant.REPAIR),
+                    ReplicationMutantsTest::corruptAtRest,
+                    edit("log/Examination", "run(true, this::onBatch, pace)", "run(false, this::onBatch, pace)")),
+            mutant(
+                    "the scrub trusts base offsets and epochs",
+                    Set.of(Invariant.REPAIR),
+                    ReplicationMutantsTest::corruptAtRest,
+                    edit(
+                            "log/Examination",
+                            "!survey.has(Kind.DAMAGED) && !headersInDoubt()",
+                            "!survey.has(Kind.DAMAGED)")),
+            mutant(
                     "records may fill the disk",
                     Set.of(Invariant.NO_CRASH),
                     mix -> {
@@ -124,6 +137,11 @@ class ReplicationMutantsTest {
                             "log/disk/DiskSpace",
                             "SpaceFloor.bytes(floorSetting.getAsLong(), now.capacityBytes())",
                             "0")));
+
+    private static void corruptAtRest(Mix mix) {
+        mix.faultsMs = 0;
+        mix.only(Fault.CORRUPTION);
+    }
 
     private static Mutant mutant(String name, Set<Invariant> expected, Consumer<Mix> aim, Mutant.Edit... edits) {
         Consumer<Mix> aimed = mix -> {

@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.fault.Corruption;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.fault.MajorityLoss;
@@ -27,6 +28,8 @@ import org.apache.kafka.common.TopicPartition;
 final class ReplicationSwarm {
     /** Covers the default replica.lag.time.max.ms twice, for a hung disk and for the ISR, and the timeout of a transaction. */
     private static final long PROGRESS_MS = 120_000;
+
+    private static final String PROBE = "probe-";
 
     private final World world;
     private final Mix mix;
@@ -54,6 +57,10 @@ final class ReplicationSwarm {
         return World.run(seed, world -> {
             Mix mix = new Mix(world.scheduler().newRandom());
             mix.racks = seed % 2 == 0;
+            mix.faults.addAll(Corruption.faultsOf(seed));
+            if (Corruption.forced()) {
+                mix.replicas = Math.max(2, mix.replicas);
+            }
             adjustment.accept(mix);
             world.describe(mix.toString());
             new ReplicationSwarm(world, mix).run();
@@ -78,11 +85,28 @@ final class ReplicationSwarm {
                 PROGRESS_MS,
                 () -> workloads.stream().filter(Workload::stop).count() == workloads.size(),
                 () -> "A client does not stop");
+        awaitRest();
+        deleteProbeTopics();
+        faults.corruption().audit();
+        awaitRest();
+        histories.forEach(copies::requireComplete);
+    }
+
+    private void awaitRest() {
         world.await(
                 PROGRESS_MS,
                 () -> histories.stream().allMatch(history -> copies.atRest(history.partition)),
                 () -> "The replicas do not converge, or a transaction hangs: " + Health.describe(world));
-        histories.forEach(copies::requireComplete);
+    }
+
+    /** Each has a sole replica, beside which the budget allows no damage. */
+    private void deleteProbeTopics() {
+        admin.retry(PROGRESS_MS, () -> {
+            world.image().topics().keySet().stream()
+                    .filter(name -> name.startsWith(PROBE))
+                    .forEach(new Admin(admin)::deleteTopic);
+            return null;
+        });
     }
 
     private void startClients() {
@@ -159,7 +183,7 @@ final class ReplicationSwarm {
 
     /** Needs only the metadata quorum. */
     private Void createProbeTopic() throws RequestFailed {
-        new Admin(admin).createTopic("probe-" + world.scheduler().nowMs(), 1, 1, Map.of());
+        new Admin(admin).createTopic(PROBE + world.scheduler().nowMs(), 1, 1, Map.of());
         return null;
     }
 
@@ -187,6 +211,7 @@ final class ReplicationSwarm {
 
     /** A survivor that had every partition in sync loses nothing. */
     private void loseMajority() {
+        faults.corruption().finish();
         Health.awaitRecovery(world);
         if (mix.replicas < mix.nodes) {
             faults.budget().exceed();

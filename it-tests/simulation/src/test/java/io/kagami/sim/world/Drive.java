@@ -31,6 +31,7 @@ public final class Drive {
     private Predicate<DiskCall> hangs = call -> false;
     private Predicate<DiskCall> fails = call -> false;
     private String faultyPaths = "";
+    private boolean failedRead;
 
     Drive(Scheduler scheduler) {
         this.scheduler = scheduler;
@@ -72,6 +73,11 @@ public final class Drive {
         return this;
     }
 
+    /** Whether a call that changes nothing has ever failed. */
+    public boolean hasFailedRead() {
+        return failedRead;
+    }
+
     /** Shrinks the disk, as another program that fills it would. */
     public void leaveFree(long bytes) {
         volume.capacity(volume.usedBytes() + bytes);
@@ -97,6 +103,7 @@ public final class Drive {
             take(random.nextLong(PREEMPTED_NANOS_MAX));
         }
         if (fails.test(call) && isFaulty(path)) {
+            failedRead |= !call.changes();
             throw new IOException("Input/output error");
         }
     }

@@ -16,6 +16,10 @@ public enum Invariant {
     ISOLATION,
     /** A deleted record does not return. */
     DELETION,
+    /** After a scrub pass, the files of all replicas are intact and hold the records that a new consumer gets, and no range is pending or lost. */
+    REPAIR,
+    /** A node whose files were never corrupted reports no damage and repairs nothing. */
+    NO_FALSE_DAMAGE,
     /** A committed group offset is neither lost nor invented. */
     GROUP_OFFSETS,
     /** A group on a forwarded topic starts only when it has no members on the source, and at the offset where it has stopped there. */

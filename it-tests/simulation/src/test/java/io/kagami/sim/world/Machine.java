@@ -115,6 +115,11 @@ public final class Machine {
             }
 
             @Override
+            public boolean hidesDamage() {
+                return owner != null && scheduler.process() != owner;
+            }
+
+            @Override
             public void call(Volume volume, DiskCall call, Path path) throws IOException {
                 if (owner != null && scheduler.process() == owner) {
                     onCall(owner, volume, call, path);

@@ -5,6 +5,9 @@ import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.repair.Repairs;
+import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.FileCache;
 import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.runtime.Scheduler;
 import java.io.IOException;
@@ -34,6 +37,8 @@ public final class Node {
     private final Map<String, String> settings = new TreeMap<>();
     private MachineProcess process;
     private Broker broker;
+    private Disk disk;
+    private boolean freshDamage;
     private boolean stopping;
     private Predicate<Throwable> expectedFailure = failure -> false;
 
@@ -117,6 +122,30 @@ public final class Node {
         return BrokerAccess.fetchBytesInFlight(broker);
     }
 
+    /** For checks, which must only read. The node must be ready. */
+    public Repairs repairs() {
+        return BrokerAccess.repairs(broker);
+    }
+
+    /** Closes the files of idle segments, as two checkpoints would. The node must be ready. */
+    public CompletableFuture<?> evictFiles() {
+        return process.start("evict", () -> {
+            FileCache cache = disk.cache(process.path(DATA));
+            cache.evictIdle();
+            cache.evictIdle();
+            return null;
+        });
+    }
+
+    /** Whether bytes were damaged so soon after their append that a fetch does not verify them. */
+    public boolean hasFreshDamage() {
+        return freshDamage;
+    }
+
+    public void setFreshDamage(boolean present) {
+        freshDamage = present;
+    }
+
     /** A node that ends by itself fails the simulation, unless this accepts the cause. */
     public void expectFailure(Predicate<Throwable> cause) {
         expectedFailure = cause;
@@ -139,7 +168,10 @@ public final class Node {
                                 BrokerConfig.load(started.path(CONFIG), List.of()),
                                 started.wallClock(),
                                 (what, failure) -> exit(started, what, failure),
-                                started.files()::mapped))
+                                real -> {
+                                    disk = started.files().mapped(real);
+                                    return disk;
+                                }))
                 .whenComplete((result, failure) -> {
                     if (failure == null) {
                         broker = result;

@@ -4,12 +4,14 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.sim.net.Network;
 import io.kagami.sim.runtime.Scheduler;
 import io.netty.resolver.DefaultAddressResolverGroup;
+import java.lang.reflect.Field;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -54,6 +56,7 @@ public final class World {
      */
     public static long run(long seed, Consumer<World> scenario) {
         LogCapture.install();
+        resetRevisions();
         try (Scheduler scheduler = new Scheduler(seed)) {
             World world = new World(scheduler);
             try {
@@ -72,6 +75,17 @@ public final class World {
             // Netty keeps each event loop, and with it the whole world, until the loop terminates. That of a killed
             // node never does.
             DefaultAddressResolverGroup.INSTANCE.close();
+        }
+    }
+
+    /** Nodes send each other values of this static counter, so earlier runs would change the hash. */
+    private static void resetRevisions() {
+        try {
+            Field counter = Class.forName("io.kagami.log.RemovalCheckpoint").getDeclaredField("REVISIONS");
+            counter.setAccessible(true);
+            ((AtomicLong) counter.get(null)).set(0);
+        } catch (ReflectiveOperationException e) {
+            throw new LinkageError("RemovalCheckpoint has no counter of revisions", e);
         }
     }
 

@@ -76,6 +76,7 @@ final class Failover {
     }
 
     private void loseMajority() {
+        run.faults.corruption().finish();
         Health.awaitRecovery(world.world);
         world.auditor.audit();
         Node survivor = world.world.node(1 + world.random.nextInt(3));

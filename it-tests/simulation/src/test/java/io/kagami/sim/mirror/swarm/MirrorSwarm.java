@@ -8,6 +8,7 @@ import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.sim.fault.Corruption;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Health;
@@ -72,6 +73,10 @@ final class MirrorSwarm {
     static long run(long seed, Consumer<Mix> adjustment, Consumer<Outcome> outcomes) {
         return World.run(seed, world -> {
             Mix mix = new Mix(world.scheduler().newRandom());
+            mix.faults.addAll(Corruption.faultsOf(seed));
+            if (Corruption.forced()) {
+                mix.replicate();
+            }
             mix.racks = mix.nodes > 1 && seed % 3 != 0;
             mix.evictsSessions = seed % 4 != 0;
             adjustment.accept(mix);
@@ -115,6 +120,11 @@ final class MirrorSwarm {
         }
         if (broken != null) {
             outcomes.accept(Outcome.BROKEN_NODE);
+        }
+        faults.repairAll();
+        faults.corruption().audit();
+        if (faults.corruption().occurred()) {
+            outcomes.accept(Outcome.REPAIR);
         }
     }
 
@@ -217,10 +227,17 @@ final class MirrorSwarm {
 
     /** The first check meets whatever the faults have left. */
     private void checkAndFailOver() {
+        if (broken == null) {
+            // Any node may break after the check, which cannot know of damage that nothing has read.
+            faults.corruption().heal();
+        }
         if (failover.ifReady(true)) {
             return;
         }
         catchUp();
+        if (broken == null) {
+            faults.corruption().heal();
+        }
         boolean breaks = mix.nodes > 1 && broken == null && world.random.nextInt(3) == 0;
         if (breaks) {
             Node node = anyNode();

@@ -1,6 +1,7 @@
 package io.kagami.sim.mirror.swarm;
 
 import io.kagami.sim.client.RackReads;
+import io.kagami.sim.fault.Corruption;
 import io.kagami.sim.fault.Fault;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -106,6 +107,16 @@ final class Mix {
         return List.of(0.0, 0.0, 0.01, 0.1).get(random.nextInt(4));
     }
 
+    /** Gives every partition a second replica. A power failure of the site stays a fault of single nodes. */
+    void replicate() {
+        if (nodes == 1) {
+            nodes = 3;
+            minIsr = 2;
+            faults.remove(Fault.SITE_POWER_LOSS);
+        }
+        replicas = replicas == 0 ? 3 : Math.max(2, replicas);
+    }
+
     /** A short run on one healthy node, with an honest source that produces, and these events. */
     void only(Event... kinds) {
         nodes = 1;
@@ -143,6 +154,9 @@ final class Mix {
                 "log.cleaner.backoff.ms", "2000",
                 "log.retention.check.interval.ms", "3000",
                 "log.segment.delete.delay.ms", "2000"));
+        if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
+            settings.putAll(Corruption.SETTINGS);
+        }
         if (racks) {
             settings.putAll(RackReads.SETTINGS);
         }

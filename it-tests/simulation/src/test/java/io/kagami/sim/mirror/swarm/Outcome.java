@@ -8,5 +8,6 @@ enum Outcome {
     DISASTER_FAILOVER,
     TRUNCATION,
     BROKEN_NODE,
-    FOLLOWER_READ
+    FOLLOWER_READ,
+    REPAIR
 }

@@ -1,0 +1,208 @@
+package io.kagami.sim.fault;
+
+import io.kagami.broker.repair.Repairs;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.Violation;
+import io.kagami.sim.world.World;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/** Corrupts the files of one node at a time, and checks what scrubs make of it. The node uses the fault budget until it has been scrubbed and repaired. */
+public final class Corruption {
+    /** Logs get several segments, and indexes get entries. */
+    public static final Map<String, String> SETTINGS = Map.of("log.roll.ms", "8000", "log.index.interval.bytes", "300");
+
+    private static final int FILES_MAX = 4;
+    private static final long WATCH_MS = 50;
+    private static final long SCRUB_MS = 10_000;
+
+    private final Faults faults;
+    private final World world;
+    private final Set<Node> victims = new HashSet<>();
+    private Scrubs scrubs;
+    private int strikes;
+
+    Corruption(Faults faults) {
+        this.faults = faults;
+        this.world = faults.world;
+    }
+
+    /** Whether {@code -Dcorrupt} asks for corruption in every seed. */
+    public static boolean forced() {
+        return System.getProperty("corrupt") != null;
+    }
+
+    /** The faults to add to a seed's own. Scrubs flush the logs, so the seeds without them lose more in a power failure. */
+    public static Set<Fault> faultsOf(long seed) {
+        return forced() || seed % 5 < 2 ? Set.of(Fault.CORRUPTION) : seed % 5 == 2 ? Set.of(Fault.SCRUB) : Set.of();
+    }
+
+    public boolean occurred() {
+        return strikes > 0;
+    }
+
+    private Scrubs scrubs() {
+        if (scrubs == null) {
+            scrubs = new Scrubs(world);
+        }
+        return scrubs;
+    }
+
+    /** Checks what the nodes report, until the run ends. A node cannot tell a failed read from a bad sector, so it may repair after one. */
+    void watch() {
+        for (Node node : world.nodes()) {
+            if (node.ready()) {
+                Repairs.Totals totals = node.repairs().totals();
+                List<Repairs.Damage> damage = node.repairs().damage();
+                Supplier<String> report = () -> node + " reports " + totals + " and " + damage;
+                Violation.require(
+                        victims.contains(node)
+                                || node.data().hasFailedRead()
+                                || (damage.isEmpty() && totals.equals(new Repairs.Totals(0, 0, 0))),
+                        Invariant.NO_FALSE_DAMAGE,
+                        report);
+                Violation.require(totals.lostRanges() == 0, Invariant.REPAIR, report);
+            }
+        }
+        world.scheduler().after(WATCH_MS, this::watch);
+    }
+
+    void scrubAny() {
+        scrubs().attempt(faults.anyNode(), SCRUB_MS);
+    }
+
+    void strike() {
+        Node node = faults.budget.damaged().orElseGet(faults::anyNode);
+        if (faults.budget.survivesAnyTime() && faults.random.nextInt(3) > 0) {
+            corruptRunning(node);
+        } else if (faults.budget.survivesAnyTime() || faults.random.nextInt(3) > 0) {
+            faults.claim(List.of(node), () -> corruptStopped(node));
+        } else {
+            // With a minimum ISR of 1, another fault could leave a damaged file as the only copy of new records.
+            faults.alone(() -> {
+                corruptRunning(node);
+                faults.hold();
+                heal();
+            });
+        }
+        faults.hold();
+        if (!faults.ending() && faults.random.nextBoolean()) {
+            tryToHeal();
+        }
+    }
+
+    private void corruptRunning(Node node) {
+        Map<String, byte[]> aged = age(node);
+        if (node.ready() && faults.random.nextBoolean()) {
+            faults.note(node + " closes its idle files");
+            faults.hold(SCRUB_MS, node.evictFiles()::isDone);
+        }
+        if (admit(node)) {
+            damage(node, aged);
+        }
+    }
+
+    private void corruptStopped(Node node) {
+        Map<String, byte[]> aged = age(node);
+        if (admit(node)) {
+            if (faults.budget.survivesAnyTime() && faults.random.nextBoolean()) {
+                node.stop().join();
+            } else {
+                node.kill();
+            }
+            damage(node, aged);
+            ProcessFaults.restartLater(faults, node);
+        }
+    }
+
+    /** A scrub and the kernel's writeback stand for the time that passes before a disk decays. */
+    private Map<String, byte[]> age(Node node) {
+        Map<String, byte[]> segments = FileDamage.segments(node);
+        if (faults.random.nextInt(4) == 0 || !scrubs().attempt(node, SCRUB_MS)) {
+            return Map.of();
+        }
+        node.data().volume().sync();
+        return segments;
+    }
+
+    private boolean admit(Node node) {
+        boolean allowed = !faults.losesRecords() && faults.budget.allowsCorruption(node);
+        if (allowed) {
+            strikes++;
+        }
+        return allowed;
+    }
+
+    private void damage(Node node, Map<String, byte[]> aged) {
+        victims.add(node);
+        FileDamage damage = new FileDamage(faults, node, aged);
+        for (int files = faults.random.nextInt(FILES_MAX); files >= 0; files--) {
+            damage.strike();
+        }
+        faults.budget.repairing();
+    }
+
+    private void tryToHeal() {
+        int before = strikes;
+        faults.budget.corrupted().ifPresent(node -> {
+            if (scrubs().attempt(node, SCRUB_MS) && node.repairs().damage().isEmpty() && strikes == before) {
+                faults.note(node + " is intact");
+                faults.budget.healed();
+            }
+        });
+    }
+
+    /** Scrubs the corrupted node, if there is one, and waits for its repair. All nodes must be working. */
+    public void heal() {
+        faults.budget.corrupted().ifPresent(node -> {
+            Health.awaitRecovery(world);
+            scrubs().repair(node);
+            faults.budget.healed();
+            Health.awaitRecovery(world);
+        });
+    }
+
+    /** Before a fault that leaves sole replicas, after which the budget allows no corruption. */
+    public void finish() {
+        heal();
+        corruptAny();
+        heal();
+    }
+
+    private Node corruptAny() {
+        Node victim = faults.anyNode();
+        if (faults.kinds.contains(Fault.CORRUPTION)) {
+            Health.awaitRecovery(world);
+            corruptRunning(victim);
+        }
+        return victim;
+    }
+
+    /** Ends a run whose clients have stopped, so that only the scrub can find the last damage. */
+    public void audit() {
+        boolean whole = world.nodes().stream().allMatch(Node::running);
+        if (whole) {
+            Health.awaitRecovery(world);
+        }
+        heal();
+        Node victim = whole ? corruptAny() : null;
+        Violation.require(occurred() || !forced(), Invariant.PROGRESS, () -> "The budget has allowed no corruption");
+        world.nodes().stream().filter(Node::running).forEach(scrubs()::repair);
+        faults.budget.healed();
+        world.nodes().forEach(node -> node.setFreshDamage(false));
+        DiskAudit audit = new DiskAudit(world);
+        audit.requireIntact();
+        if (victims.contains(victim)) {
+            // The next process shows whether a file that the last one no longer needed is still missing.
+            victim.stop().join();
+            victims.remove(victim);
+            victim.start();
+            Health.awaitRecovery(world);
+            audit.requireIntact();
+        }
+    }
+}

@@ -1,0 +1,191 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.sim.disk.Decay;
+import io.kagami.sim.fault.DiskAudit;
+import io.kagami.sim.fault.Health;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.NodeFiles;
+import io.kagami.sim.world.NodeFiles.Located;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Damaged replicas are repaired from each other. The source is dead wherever it could hide a failure of that. */
+class ReplicaRepairTest extends DamageScenarios {
+    private void onThreeNodes(Runnable scenario) {
+        settings.put("offsets.topic.num.partitions", "1");
+        settings.put("mirror.state.topic.num.partitions", "1");
+        simulate(1, 3, () -> {
+            mirrorSegments();
+            scenario.run();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"__mirror_state", "__consumer_offsets"})
+    void aDamagedSuccessorOfACoordinatorDoesNotBlockTheFailover(String topic) {
+        onThreeNodes(() -> {
+            TopicPartition shard = new TopicPartition(topic, 0);
+            Node successor = followers(shard).get(0);
+            Harm.VALUE.to(NodeFiles.batches(successor, shard).get(0));
+            world.source.stopAll();
+            world.failOver(topic, 0);
+            assertThat(world.leader(topic, 0)).isSameAs(successor);
+
+            ok(world.operator.stop("all"));
+
+            assertThat(world.applications.committed("g", "t0", 0)).isEqualTo(3);
+            assertThat(world.applications.produce("t0", 0)).isGreaterThanOrEqualTo(source.end);
+            world.restartAll();
+            assertRepaired();
+        });
+    }
+
+    @Test
+    void damageThatVerifyFindsIsRepaired() {
+        onThreeNodes(() -> {
+            for (Harm harm : List.of(Harm.VALUE, Harm.BASE_OFFSET, Harm.EPOCH)) {
+                Node damaged = leader();
+                long repaired = damaged.repairs().totals().repairedSegments();
+                harm.to(batch(damaged, 1, 1));
+                world.operator.cli("mirrors", "--verify", "--mirror", MirrorWorld.MIRROR);
+                world.await(
+                        "the repair of " + harm,
+                        10_000,
+                        () -> damaged.repairs().totals().repairedSegments() > repaired);
+                assertRepaired();
+            }
+            poll("a passed check", () -> checkErrors().isEmpty());
+        });
+    }
+
+    @Test
+    void aConsumerGetsEveryRecordFromADamagedLeaderAfterTheFailover() {
+        onThreeNodes(() -> {
+            world.source.stopAll();
+            ok(world.operator.stop("all"));
+            for (Harm harm : Harm.values()) {
+                leader().evictFiles().join();
+                harm.to(batch(leader(), 1, 1));
+                assertAllRecords();
+                assertRepaired();
+                assertThat(scrub()).isZero();
+            }
+        });
+    }
+
+    @Test
+    void theFilesOfAnIdleSegmentReturnWhenAConsumerNeedsThem() {
+        onThreeNodes(() -> {
+            world.source.stopAll();
+            for (String suffix : List.of(".index", ".txnindex", "")) {
+                Node damaged = leader();
+                String segment = batch(damaged, 1, 0).file().toString().replace(".log", "");
+                List<Path> files = NodeFiles.of(damaged, T0, suffix).stream()
+                        .filter(file -> file.toString().startsWith(segment))
+                        .toList();
+                damaged.evictFiles().join();
+                assertThat(files).isNotEmpty();
+                files.forEach(Decay::remove);
+
+                assertAllRecords();
+
+                assertRepaired();
+                assertThat(NodeFiles.of(damaged, T0, ""))
+                        .map(Path::toString)
+                        .contains(segment + ".log", segment + ".index", segment + ".txnindex");
+            }
+        });
+    }
+
+    @Test
+    void twoOfThreeReplicasHaveDifferentDamage() {
+        onThreeNodes(() -> {
+            world.source.stopAll();
+            Node follower = followers(T0).get(0);
+            Harm.BASE_OFFSET.to(batch(leader(), 0, 4));
+            Harm.VALUE.to(batch(leader(), 1, 5));
+            Harm.REMOVED.to(batch(follower, 1, 0));
+            scrub();
+            assertRepaired();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theOnlyTwoReplicasRepairEachOtherWithinOneSegment(boolean whileStopped) {
+        settings.put("default.replication.factor", "2");
+        onThreeNodes(() -> {
+            world.source.stopAll();
+            Located first = batch(leader(), 1, 2);
+            Located second = batch(followers(T0).get(0), 1, 5);
+            if (whileStopped) {
+                world.world.nodes().forEach(node -> node.stop().join());
+            }
+            Harm.LENGTH.to(first);
+            Harm.SHORTENED.to(second);
+            world.restartAll();
+            scrub();
+            assertRepaired();
+        });
+    }
+
+    /** One replica has compacted its log, and the other has not. */
+    @Test
+    void theOnlyTwoReplicasOfACompactedTopicRepairEachOther() {
+        settings.put("default.replication.factor", "2");
+        settings.put("log.cleaner.backoff.ms", "500");
+        simulate(1, 3, () -> {
+            configure("compact");
+            Node uncompacted = followers(T0).get(0);
+            Node compacted = leader();
+            uncompacted.stop().join();
+            uncompacted.settings().put("log.cleaner.backoff.ms", "3600000");
+            world.restartAll();
+            for (int i = 0; i < 4 * SEGMENTS; i++) {
+                source.put(new SimpleRecord(
+                        world.source.env.wallMs(), new byte[] {(byte) (i % 2 == 0 ? i : -1)}, new byte[] {(byte) i}));
+                if (i % 4 == 3) {
+                    endSegment();
+                }
+            }
+            world.await("a compaction", () -> batch(compacted, 0, 1).batch().baseOffset() > 1);
+            assertThat(scrub()).isZero();
+            world.source.stopAll();
+            Harm.VALUE.to(batch(compacted, 0, 0));
+            Harm.SHORTENED.to(batch(uncompacted, 0, 1));
+
+            scrub();
+
+            new DiskAudit(world.world).requireIntact();
+            Map<Long, SimpleRecord> latest = produced();
+            latest.keySet().removeIf(offset -> offset % 2 == 1 && offset < source.end - 1);
+            assertThat(consume(0, source.end)).containsAllEntriesOf(latest);
+            assertThat(world.ledger()).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"VALUE", "EPOCH"})
+    void aFollowerThatCatchesUpDoesNotCopyTheLeadersDamage(Harm harm) {
+        onThreeNodes(() -> {
+            world.source.stopAll();
+            Node empty = followers(T0).get(0);
+            empty.stop().join();
+            empty.data().wipe();
+            harm.to(batch(leader(), 2, 1));
+            world.restartAll();
+            Health.awaitRecovery(world.world);
+            assertRepaired();
+        });
+    }
+}

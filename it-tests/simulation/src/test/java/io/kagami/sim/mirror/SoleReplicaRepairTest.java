@@ -1,0 +1,228 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Notices.notice;
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatExceptionOfType;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.disk.Decay;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.NodeFiles;
+import io.kagami.sim.world.NodeFiles.Located;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.function.Predicate;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Only the source can repair a partition with one replica. What it cannot repair is named, and the rest stays readable. */
+class SoleReplicaRepairTest extends DamageScenarios {
+    private void onOneNode(Runnable scenario) {
+        simulate(() -> {
+            mirrorSegments();
+            scenario.run();
+        });
+    }
+
+    /** Until the recovery point is stored, a start after a crash takes damage for a torn write. */
+    private void awaitCheckpoint() {
+        world.run(60_000);
+    }
+
+    /** The auditor knows no placeholders, so the scenario compares what a consumer gets. */
+    private void acceptLoss() {
+        world.auditor.waive(Invariant.IDENTICAL_BATCHES);
+        world.auditor.waive(Invariant.NO_UNASKED_TRUNCATION);
+    }
+
+    private void failOverWithoutSource() {
+        acceptLoss();
+        world.source.stopAll();
+        ok(world.operator.stop("all", Permit.FORCE));
+    }
+
+    private static Predicate<Notice> naming(StatusCode code, RecordBatch batch) {
+        return notice(code)
+                .and(notice -> notice.values().get("firstOffset").equals(Long.toString(batch.baseOffset()))
+                        && notice.values().get("lastOffset").equals(Long.toString(batch.lastOffset())));
+    }
+
+    private void assertOnlyLoss(long firstOffset, long lastOffset) {
+        world.await("the ledger entry", () -> !world.ledger().isEmpty());
+        assertThat(world.operator.ledger())
+                .extracting(LedgerEntry::kind, LedgerEntry::firstOffset, LedgerEntry::lastOffset)
+                .containsExactly(tuple(LedgerEntry.Kind.DAMAGED, firstOffset, lastOffset));
+        NavigableMap<Long, SimpleRecord> rest = produced();
+        rest.subMap(firstOffset, lastOffset + 1).clear();
+        assertThat(consume(0, source.end)).isEqualTo(rest);
+    }
+
+    @Test
+    void theSourceRepairsSealedSegmentsAndTheTail() {
+        onOneNode(() -> {
+            for (Harm harm : Harm.values()) {
+                harm.to(batch(leader(), SEGMENTS - 1, 8));
+                harm.to(batch(leader(), 1, 5));
+                assertThat(scrub()).as("after %s", harm).isZero();
+                assertRepaired();
+            }
+            produce(2);
+            world.awaitEqual();
+            assertRepaired();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void theSourceRepairsWhatDecayedBeforeAStart(boolean crashed) {
+        onOneNode(() -> {
+            awaitCheckpoint();
+            Node node = leader();
+            for (Harm harm : Harm.values()) {
+                for (int segment : List.of(0, 1, SEGMENTS - 1)) {
+                    if (crashed) {
+                        node.kill();
+                    } else {
+                        node.stop().join();
+                    }
+                    world.world.note("FAULT", harm + " in segment " + segment);
+                    harm.to(batch(node, segment, 5));
+                    world.restartAll();
+                    scrub();
+                    world.awaitEqual();
+                    assertRepaired();
+                }
+            }
+        });
+    }
+
+    @Test
+    void aRangeThatTheSourceHasDeletedIsNamedAndSkipped() {
+        simulate(() -> {
+            world.configs.put("topic.properties.exclude", "retention.ms");
+            mirrorSegments();
+            world.setTopicConfig("t0", "retention.ms", "-1");
+            source.trim(batch(leader(), 2, 0).batch().baseOffset());
+            Located lost = batch(leader(), 1, 1);
+            Harm.VALUE.to(lost);
+
+            assertThat(scrub()).isOne();
+
+            for (int starts = 0; starts < 2; starts++) {
+                assertOnlyLoss(lost.batch().baseOffset(), lost.batch().lastOffset());
+                assertThat(checkErrors()).anyMatch(naming(StatusCode.DAMAGE_LOST, lost.batch()));
+                world.crash();
+                produce(1);
+                world.await("the next batch", () -> copy().end() == source.end);
+            }
+        });
+    }
+
+    @Test
+    void aRangeIsPendingUntilTheSourceReturns() {
+        onOneNode(() -> {
+            world.source.stopAll();
+            Located pending = batch(leader(), 1, 1);
+            Harm.VALUE.to(pending);
+            assertThat(scrub()).isOne();
+            world.crash();
+
+            poll("the finding", () -> checkErrors().stream()
+                    .anyMatch(naming(StatusCode.DAMAGE_PENDING, pending.batch())));
+            long start = pending.batch().baseOffset();
+            long end = pending.batch().nextOffset();
+            assertThat(consume(0, start)).isEqualTo(produced().headMap(start));
+            assertThat(consume(end, source.end)).isEqualTo(produced().tailMap(end));
+            assertThatExceptionOfType(RequestFailed.class)
+                    .isThrownBy(() -> world.applications.records.consume(T0, 0, source.end))
+                    .matches(failure -> failure.error() == Errors.KAFKA_STORAGE_ERROR);
+
+            world.source.startAll();
+            poll("a passed check", () -> checkErrors().isEmpty());
+            assertRepaired();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1", "3, 8"})
+    void aFailoverWithoutTheSourceGivesUpAPendingRange(int segment, int index) {
+        onOneNode(() -> {
+            world.source.stopAll();
+            Located lost = batch(leader(), segment, index);
+            Harm.VALUE.to(lost);
+            assertThat(scrub()).isOne();
+
+            failOverWithoutSource();
+
+            assertOnlyLoss(lost.batch().baseOffset(), lost.batch().lastOffset());
+            assertThat(world.applications.produce("t0", 0)).isGreaterThanOrEqualTo(source.end);
+        });
+    }
+
+    /** The transaction index still knows the outcome, and the producer's later transactions keep theirs. */
+    @ParameterizedTest
+    @ValueSource(ints = {5, 6})
+    void aLostMarkerChangesNoOutcome(int index) {
+        onOneNode(() -> {
+            failOverWithoutSource();
+            Located marker = batch(leader(), 1, index);
+            Harm.VALUE.to(marker);
+            scrub();
+            assertOnlyLoss(marker.batch().baseOffset(), marker.batch().lastOffset());
+            world.crash();
+            assertAllRecords();
+        });
+    }
+
+    @Test
+    void transactionsOfUnknownOutcomeAreHiddenAndNamed() {
+        onOneNode(() -> {
+            failOverWithoutSource();
+            Node node = leader();
+            long firstOpen = batch(node, 1, 2).batch().baseOffset();
+            long committed = batch(node, 1, 3).batch().baseOffset();
+            long end = batch(node, 2, 0).batch().baseOffset();
+            Located marker = batch(node, 1, 5);
+            node.stop().join();
+            Harm.SHORTENED.to(marker);
+            Decay.remove(NodeFiles.of(node, T0, ".txnindex").get(1));
+            world.restartAll();
+
+            world.await("the ledger entry", () -> !world.ledger().isEmpty());
+            assertThat(world.ledger())
+                    .extracting(LedgerEntry::firstOffset, LedgerEntry::lastOffset)
+                    .containsExactly(tuple(firstOpen, end - 1));
+            NavigableMap<Long, SimpleRecord> rest = produced();
+            rest.subMap(marker.batch().baseOffset(), end).clear();
+            rest.remove(committed);
+            assertThat(consume(0, source.end)).isEqualTo(rest);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aCrashDuringARepairLosesNothing(boolean losePower) {
+        CrashPoint.sweep((started, crash) -> {
+            world = started;
+            mirrorSegments();
+            awaitCheckpoint();
+            Node node = leader();
+            Harm.VALUE.to(batch(node, 1, 5));
+            crash.during(this::assertAllRecords, () -> node.repairs().totals().repairedSegments() > 0, losePower);
+            scrub();
+            assertRepaired();
+        });
+    }
+}
