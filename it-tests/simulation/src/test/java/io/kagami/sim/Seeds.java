@@ -41,6 +41,9 @@ public final class Seeds {
         range(countByDefault).forEach(seed -> {
             try {
                 run.accept(seed);
+                if (chosen()) {
+                    System.out.println("PASSED -Dseed=" + seed);
+                }
             } catch (AssertionError e) {
                 System.out.print("FAILED ");
                 e.printStackTrace(System.out);

@@ -4,7 +4,9 @@ import static io.kagami.sim.world.Violation.require;
 
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.partition.Partition;
+import io.kagami.log.LogView;
 import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Logs;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
 import java.util.HashMap;
@@ -106,12 +108,30 @@ public final class RackReads {
         long end = batches.get(batches.size() - 1).nextOffset();
         leaderOf(topicId, partition, image)
                 .ifPresent(leader -> require(
-                        end <= leader.highWatermark()
-                                && batches.get(batches.size() - 1).baseOffset()
-                                        < leader.view().lastStableOffset(),
+                        end <= leader.highWatermark() && areDecided(batches, leader.view()),
                         Invariant.FOLLOWER_READS,
                         () -> who + " serves up to " + end + ", but its leader has "
                                 + leader.watermarks(leader.view())));
+    }
+
+    /** A transaction whose records were all deleted stays open on the leader, but a follower that never had them does not wait for it. */
+    private static boolean areDecided(List<RecordBatch> served, LogView leader) {
+        if (served.get(served.size() - 1).baseOffset() < leader.lastStableOffset()) {
+            return true;
+        }
+        if (leader.lastStableOffset() > leader.startOffset()) {
+            return false;
+        }
+        Map<Long, Long> open = new HashMap<>();
+        for (RecordBatch batch : Logs.batches(leader, leader.startOffset())) {
+            if (batch.isControlBatch()) {
+                open.remove(batch.producerId());
+            } else if (batch.isTransactional()) {
+                open.putIfAbsent(batch.producerId(), batch.baseOffset());
+            }
+        }
+        return open.values().stream()
+                .allMatch(first -> first > served.get(served.size() - 1).baseOffset());
     }
 
     /** Empty unless it still leads in that epoch. */

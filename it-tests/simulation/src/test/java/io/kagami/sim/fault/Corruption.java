@@ -23,6 +23,7 @@ public final class Corruption {
     private final Faults faults;
     private final World world;
     private final Set<Node> victims = new HashSet<>();
+    private final Set<String> damagedKinds = new HashSet<>();
     private Scrubs scrubs;
     private int strikes;
 
@@ -130,6 +131,9 @@ public final class Corruption {
     }
 
     private boolean admit(Node node) {
+        if (faults.budget.corrupted().isEmpty()) {
+            damagedKinds.clear();
+        }
         boolean allowed = !faults.losesRecords() && faults.budget.allowsCorruption(node);
         if (allowed) {
             strikes++;
@@ -139,7 +143,7 @@ public final class Corruption {
 
     private void damage(Node node, Map<String, byte[]> aged) {
         victims.add(node);
-        FileDamage damage = new FileDamage(faults, node, aged);
+        FileDamage damage = new FileDamage(faults, node, aged, damagedKinds);
         for (int files = faults.random.nextInt(FILES_MAX); files >= 0; files--) {
             damage.strike();
         }

@@ -6,6 +6,7 @@ import io.kagami.sim.world.NodeFiles;
 import io.kagami.sim.world.NodeFiles.Located;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -15,14 +16,21 @@ import java.util.stream.Collectors;
 /** Chooses a file of a node, and flips a bit in it, shortens it or removes it. */
 final class FileDamage {
     private static final String SEGMENT = ".log";
+    private static final String SEAT = "seat.raft";
+    private static final Set<String> RAFT_STORE = Set.of("state.raft", "group.raft", "log-.raft", "snapshot-.raft");
     private static final Set<String> INDEXES = Set.of(".index", ".timeindex");
 
     private final Faults faults;
     private final Node node;
     private final Map<String, byte[]> aged;
+    private final Set<String> damagedKinds;
 
-    /** @param aged the {@link #segments} before the node's last scrub, or after its clean shutdown */
-    FileDamage(Faults faults, Node node, Map<String, byte[]> aged) {
+    /**
+     * @param aged the {@link #segments} before the node's last scrub
+     * @param damagedKinds since the node was last intact; each strike adds to them
+     */
+    FileDamage(Faults faults, Node node, Map<String, byte[]> aged, Set<String> damagedKinds) {
+        this.damagedKinds = damagedKinds;
         this.faults = faults;
         this.node = node;
         this.aged = aged;
@@ -38,12 +46,19 @@ final class FileDamage {
     void strike() {
         Map<String, List<Path>> byKind = NodeFiles.all(node).stream()
                 .collect(Collectors.groupingBy(NodeFiles::kind, TreeMap::new, Collectors.toList()));
+        // Without its seat, a node with a damaged store cannot know that others can replace it, and refuses to start.
+        if (damagedKinds.contains(SEAT)) {
+            byKind.keySet().removeAll(RAFT_STORE);
+        } else if (!Collections.disjoint(damagedKinds, RAFT_STORE)) {
+            byKind.remove(SEAT);
+        }
         if (byKind.isEmpty()) {
             return;
         }
         String kind = byKind.containsKey(SEGMENT) && faults.random.nextBoolean()
                 ? SEGMENT
                 : faults.pick(List.copyOf(byKind.keySet()));
+        damagedKinds.add(kind);
         Path file = faults.pick(byKind.get(kind));
         long size = INDEXES.contains(kind) ? withoutPadding(file) : NodeFiles.size(file);
         List<Located> batches = kind.equals(SEGMENT) ? NodeFiles.batches(file) : List.of();

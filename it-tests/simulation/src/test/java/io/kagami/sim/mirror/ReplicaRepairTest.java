@@ -3,6 +3,7 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.raft.StoreDamaged;
 import io.kagami.sim.disk.Decay;
 import io.kagami.sim.fault.DiskAudit;
 import io.kagami.sim.fault.Health;
@@ -104,6 +105,24 @@ class ReplicaRepairTest extends DamageScenarios {
                         .map(Path::toString)
                         .contains(segment + ".log", segment + ".index", segment + ".txnindex");
             }
+        });
+    }
+
+    @Test
+    void aVoterWithoutAnyCopyOfItsSeatRejoinsOnceItsMetadataIsEmptied() {
+        onThreeNodes(() -> {
+            Node node = followers(T0).get(0);
+            node.kill();
+            Decay.remove(node.machine().files().getPath(Node.METADATA, "seat.raft"));
+            Decay.flip(node.machine().files().getPath(Node.METADATA, "group.raft"), 40, 6);
+            node.expectFailure(StoreDamaged.class::isInstance);
+            node.start();
+            world.await("the refusal to start", () -> !node.running());
+
+            node.metadata().wipe();
+            world.restartAll();
+            Health.awaitRecovery(world.world);
+            assertRepaired();
         });
     }
 
