@@ -36,11 +36,27 @@ final class DamageCheckpoint {
         this.ranges = ranges;
     }
 
-    /** Skips corrupt entries, whose placeholders the next scrub finds again. */
+    /** The file and its copy. Without its entry, a pending range would be served, and clients would skip its records. */
+    static List<Path> files(Path directory) {
+        Path file = directory.resolve(FileNames.DAMAGE);
+        return List.of(file, Checkpoint.copyOf(file));
+    }
+
+    /** Skips entries that are corrupt in both files, whose placeholders the next scrub finds again. */
     static List<DamagedRange> read(Disk disk, Path directory) throws IOException {
         List<DamagedRange> ranges = new ArrayList<>();
-        String text =
-                Checkpoint.readText(disk, directory.resolve(FileNames.DAMAGE)).orElse("");
+        for (Path file : files(directory)) {
+            ranges.addAll(readFile(disk, file));
+        }
+        return ranges.stream()
+                .distinct()
+                .sorted(Comparator.comparingLong(DamagedRange::startOffset))
+                .toList();
+    }
+
+    private static List<DamagedRange> readFile(Disk disk, Path file) throws IOException {
+        List<DamagedRange> ranges = new ArrayList<>();
+        String text = Checkpoint.readText(disk, file).orElse("");
         for (String line : text.lines().toList()) {
             Matcher entry = ENTRY.matcher(line);
             if (entry.matches()) {
@@ -103,13 +119,17 @@ final class DamageCheckpoint {
     /** Drops the ranges below the log start, and rewrites a file that has changed. */
     void scrub(long startOffset) throws IOException {
         List<DamagedRange> current = within(startOffset, Long.MAX_VALUE);
-        if (!ranges.isEmpty() && !current.equals(read(disk, directory))) {
-            store(current);
+        for (Path file : files(directory)) {
+            if (!ranges.isEmpty() && !current.equals(readFile(disk, file))) {
+                store(current);
+            }
         }
     }
 
     private void store(List<DamagedRange> next) throws IOException {
         Path file = directory.resolve(FileNames.DAMAGE);
+        // A crash must not leave an older copy beside the new file.
+        disk.delete(Checkpoint.copyOf(file));
         if (next.isEmpty()) {
             for (Path other : disk.list(directory)) {
                 if (FileNames.baseOffset(other, FileNames.DAMAGED).isPresent()) {
@@ -121,7 +141,7 @@ final class DamageCheckpoint {
         } else {
             StringBuilder text = new StringBuilder();
             next.forEach(range -> text.append(line(range)).append('\n'));
-            Checkpoint.writeText(disk, file, text.toString());
+            Checkpoint.writeWithCopy(disk, file, text.toString());
         }
         ranges = List.copyOf(next);
     }

@@ -125,7 +125,7 @@ final class LogLoader implements SegmentLoad.Sink {
         removeLeftovers(listing);
         removedEnd = RemovalCheckpoint.read(disk, directory);
         digest = DigestCheckpoint.read(disk, directory);
-        damage = listing.contains(directory.resolve(FileNames.DAMAGE))
+        damage = DamageCheckpoint.files(directory).stream().anyMatch(listing::contains)
                 ? DamageCheckpoint.read(disk, directory)
                 : List.of();
         ProducerSnapshots snapshots = ProducerSnapshots.of(disk, directory, listing);

@@ -131,12 +131,13 @@ class SoleReplicaRepairTest extends DamageScenarios {
     }
 
     @Test
-    void aRangeIsPendingUntilTheSourceReturns() {
+    void aRangeIsPendingUntilTheSourceReturnsAlsoWithoutItsCheckpoint() {
         onOneNode(() -> {
             world.source.stopAll();
             Located pending = batch(leader(), 1, 1);
             Harm.VALUE.to(pending);
             assertThat(scrub()).isOne();
+            Decay.remove(pending.file().resolveSibling("damage-checkpoint"));
             world.crash();
 
             poll("the finding", () -> checkErrors().stream()
