@@ -27,6 +27,7 @@ import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
+import java.util.stream.LongStream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -340,16 +341,27 @@ final class LogLoader implements SegmentLoad.Sink {
         }
     }
 
-    /** After a crash, the checkpoints may predate retention, so only the {@link FirstSegmentMark} counts. */
+    /** After a crash, the checkpoints may predate retention, so only the {@link FirstSegmentMark} counts, or else a checksum without its segment. */
     static OptionalLong missingFirstSegment(Path directory, List<Path> listing, long firstBase, Before before) {
         OptionalLong marked = FirstSegmentMark.find(listing);
         if (marked.isPresent()) {
             return firstBase > Math.max(marked.getAsLong(), before.startOffset()) ? marked : OptionalLong.empty();
         }
+        OptionalLong orphan = checksumBases(listing)
+                .filter(base -> base < firstBase
+                        && !listing.contains(FileNames.of(directory, base, FileNames.LOG + FileNames.DELETED)))
+                .min();
+        if (orphan.isPresent() && firstBase > before.startOffset()) {
+            return orphan;
+        }
         boolean checkpointed = before.clean() || listing.contains(directory.resolve(FIRST_MISSING));
         return checkpointed && before.unbrokenFrom() >= 0 && firstBase > before.unbrokenFrom()
                 ? OptionalLong.of(before.unbrokenFrom())
                 : OptionalLong.empty();
+    }
+
+    static LongStream checksumBases(List<Path> listing) {
+        return listing.stream().flatMapToLong(file -> FileNames.baseOffset(file, FileNames.CHECKSUM).stream());
     }
 
     private Damage missing(long from, long to) {

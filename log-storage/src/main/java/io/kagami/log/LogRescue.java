@@ -68,7 +68,12 @@ final class LogRescue {
         if (bases.isEmpty()) {
             long base = Math.max(
                     before.startOffset(), FirstSegmentMark.find(listing).orElse(before.unbrokenFrom()));
-            fillGap(base, Math.max(base, knownEnd), true);
+            // The log start may lie within a batch, which fits only into a segment with the original base offset.
+            long original = LogLoader.checksumBases(listing)
+                    .filter(each -> each <= base && base < knownEnd)
+                    .max()
+                    .orElse(base);
+            fillGap(original, Math.max(base, knownEnd), true);
             return;
         }
         if (before.clean()) {

@@ -13,6 +13,7 @@ import io.kagami.log.DamagedRange;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.LogIntegrity;
 import io.kagami.log.PartitionLog;
+import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.log.clean.Pace;
 import io.kagami.mirror.runtime.Inspections;
@@ -161,6 +162,8 @@ public final class RepairLoop implements Repairs, AutoCloseable {
                 record(each.replica(), episode);
             } catch (Pace.Stopped e) {
                 return;
+            } catch (StaleViewException e) {
+                LOG.debug("{} was truncated or compacted during its repair", each.replica(), e);
             } catch (RuntimeException | InternalError e) {
                 episode.obstacle = Causes.rootMessage(e);
                 LOG.warn("The repair of {} failed and will be retried", each.replica(), e);

@@ -109,6 +109,37 @@ class SoleReplicaRepairTest extends DamageScenarios {
     }
 
     @Test
+    void aFirstSegmentThatIsLostWithItsMarkDoesNotPassForDeleted() {
+        onOneNode(() -> {
+            awaitCheckpoint();
+            Located first = batch(leader(), 0, 0);
+            leader().kill();
+            Harm.REMOVED.to(first);
+            Decay.remove(first.file().resolveSibling("first-segment-0"));
+            world.restartAll();
+            assertRepaired();
+        });
+    }
+
+    @Test
+    void aLostSoleSegmentIsRepairedAlthoughTheLogStartsWithinABatch() {
+        simulate(() -> {
+            configure("delete");
+            source.appendBatch(3, 10);
+            world.awaitEqual();
+            source.trim(1);
+            world.awaitEqual();
+            assertThat(scrub()).isZero();
+            Node node = leader();
+            node.stop().join();
+            NodeFiles.of(node, T0, ".log").forEach(Decay::remove);
+            world.restartAll();
+            assertThat(consume(1, source.end)).isEqualTo(produced().tailMap(1L));
+            assertThat(scrub()).isZero();
+        });
+    }
+
+    @Test
     void aRangeThatTheSourceHasDeletedIsNamedAndSkipped() {
         simulate(() -> {
             world.configs.put("topic.properties.exclude", "retention.ms");
