@@ -53,7 +53,7 @@ record LibrdkafkaTls(Translation config, boolean brokerPaths) {
         String location = config.values.getOrDefault(CA, "");
         if (location.equals("probe")) {
             config.ignore(CA, "the JVM's trust store takes the place of the system's");
-        } else if (!brokerPaths && new File(location).isDirectory()) {
+        } else if (!brokerPaths && !location.isEmpty() && new File(location).isDirectory()) {
             certificates(config, CA)
                     .map(pem -> Base64.getEncoder().encodeToString(pem.getBytes(StandardCharsets.UTF_8)))
                     .ifPresent(store -> config.put(TRUST_STORE, SecurityKeys.EMBEDDED + store, List.of(CA)));
@@ -95,7 +95,10 @@ record LibrdkafkaTls(Translation config, boolean brokerPaths) {
     /** Removes the key and reads the PEM file or directory that it names. As in OpenSSL, only hashed names count in a directory. */
     static Optional<String> certificates(Translation config, String key) {
         String location = config.take(key);
-        File[] files = new File(location).listFiles((directory, name) -> name.matches("[0-9a-f]{8}\\.\\d+"));
+        // From JDK 25 on, an empty path names the working directory.
+        File[] files = location.isEmpty()
+                ? null
+                : new File(location).listFiles((directory, name) -> name.matches("[0-9a-f]{8}\\.\\d+"));
         if (files == null) {
             return read(config, key, location);
         }
