@@ -90,6 +90,16 @@ final class DamageCheckpoint {
                         .toList();
     }
 
+    /** The stored range with the same offsets, or else the argument, so that a lost range does not become pending again. */
+    DamagedRange knownAs(DamagedRange range) {
+        return ranges.stream()
+                .filter(known -> known.startOffset() == range.startOffset()
+                        && known.endOffset() == range.endOffset()
+                        && known.affectedOffset() <= range.affectedOffset())
+                .findFirst()
+                .orElse(range);
+    }
+
     /** Replaces the ranges that overlap the offsets. */
     void replace(long from, long to, List<DamagedRange> replacements) throws IOException {
         List<DamagedRange> next = new ArrayList<>(ranges);

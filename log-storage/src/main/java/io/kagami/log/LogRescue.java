@@ -201,7 +201,7 @@ final class LogRescue {
             }
             DamageCheckpoint damage = new DamageCheckpoint(disk, directory, DamageCheckpoint.read(disk, directory));
             damage.keepBytes(file, parts, missing);
-            damage.replace(base, end, missing);
+            damage.replace(base, end, missing.stream().map(damage::knownAs).toList());
             staging.commit();
             epochs = epochs.assign(staging.lastEpoch(), end - 1);
             if (!missing.isEmpty()) {

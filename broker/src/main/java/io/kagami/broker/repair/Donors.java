@@ -9,6 +9,7 @@ import io.kagami.log.Removals;
 import io.kagami.log.repair.Donor;
 import io.kagami.log.repair.Donor.Chunk;
 import io.kagami.log.repair.Donor.Unavailable;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.source.RangeReader;
@@ -53,7 +54,7 @@ final class Donors {
         PartitionImage partition = replica.role().image();
         List<Donor> donors = new ArrayList<>();
         partition.replicas().stream()
-                .filter(node -> node != cluster.nodeId())
+                .filter(node -> node != cluster.nodeId() && !isAbandoned(partition, node))
                 .sorted(Comparator.comparing(node -> !partition.isr().contains(node)))
                 .forEach(node -> donors.add((from, to) -> readReplica(replica, node, from, to)));
         cluster.image()
@@ -68,6 +69,11 @@ final class Donors {
             return Chunk.NONE;
         });
         return donors;
+    }
+
+    /** The reassignment that removes a stopped node may itself wait for this repair, because followers cannot fetch a pending range. */
+    private boolean isAbandoned(PartitionImage partition, int node) {
+        return partition.removing().contains(node) && !cluster.image().brokers().isActive(node);
     }
 
     private boolean isInSync(Replica replica) {
@@ -121,7 +127,8 @@ final class Donors {
 
         @Override
         public boolean mayHaveDiverged() {
-            return !topic.mirrored();
+            // Until a restore has truncated them, the log has records that the source never had.
+            return !topic.mirrored() || topic.permits().contains(Permit.RESTORE);
         }
 
         @Override

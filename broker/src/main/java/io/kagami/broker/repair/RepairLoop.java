@@ -48,6 +48,9 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     /** Keeps damaged replicas from passing the leadership around. */
     private static final long RESIGN_EVERY_MS = 60_000;
 
+    /** A sole successor may be dead but not yet fenced, which would leave the partition without an eligible leader. */
+    private static final int SUCCESSORS_MIN = 2;
+
     private static final long CLOSE_MS = 5_000;
 
     private final Cluster cluster;
@@ -227,7 +230,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
                 episode.attempts == 0 ? log.needsRepair() : !log.suspects().isEmpty();
         if (!peersMayHelp
                 || partition.leader() != self
-                || partition.isr().size() <= minIsr.orElse(Integer.MAX_VALUE)
+                || partition.isr().size() <= Math.max(SUCCESSORS_MIN, minIsr.orElse(Integer.MAX_VALUE))
                 || nowMs() < episode.resignationDueMs) {
             return;
         }

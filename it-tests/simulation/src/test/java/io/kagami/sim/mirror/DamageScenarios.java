@@ -10,6 +10,7 @@ import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.disk.Decay;
 import io.kagami.sim.fault.DiskAudit;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.NodeFiles;
 import io.kagami.sim.world.NodeFiles.Located;
@@ -139,6 +140,12 @@ abstract class DamageScenarios extends PartitionScenarios {
         records.forEach(record ->
                 assertThat(rows.put(record.offset(), new SimpleRecord(record))).isNull());
         return rows;
+    }
+
+    /** The auditor knows no placeholders, so the scenario compares what a consumer gets. */
+    void acceptLoss() {
+        world.auditor.waive(Invariant.IDENTICAL_BATCHES);
+        world.auditor.waive(Invariant.NO_UNASKED_TRUNCATION);
     }
 
     void assertAllRecords() {

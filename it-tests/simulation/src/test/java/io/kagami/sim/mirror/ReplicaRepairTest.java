@@ -3,6 +3,7 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.log.DamagedRange;
 import io.kagami.raft.StoreDamaged;
 import io.kagami.sim.disk.Decay;
 import io.kagami.sim.fault.DiskAudit;
@@ -206,5 +207,82 @@ class ReplicaRepairTest extends DamageScenarios {
             Health.awaitRecovery(world.world);
             assertRepaired();
         });
+    }
+
+    @Test
+    void aRestoreDoesNotWaitForTheRepairOfDrillRecords() {
+        onThreeNodes(() -> {
+            acceptLoss();
+            ok(world.operator.stop("all"));
+            world.applications.produce("t0", 0);
+            for (Node node : world.world.nodes()) {
+                List<Located> batches = NodeFiles.batches(node, T0);
+                Harm.VALUE.to(batches.get(batches.size() - 1));
+            }
+            ok(world.operator.restore("all"));
+            produce(5);
+            world.awaitEqual();
+            assertAllRecords();
+        });
+    }
+
+    @Test
+    void aReassignmentEndsTheWaitForADeadNodeWhileTheIsrIsBelowItsMinimum() {
+        onThreeNodes(() -> {
+            acceptLoss();
+            world.source.stopAll();
+            ok(world.operator.stop("all"));
+            Node survivor = leader();
+            Node empty = followers(T0).get(0);
+            Node dead = followers(T0).get(1);
+            empty.stop().join();
+            empty.data().wipe();
+            dead.kill();
+            Located lost = batch(survivor, 1, 1);
+            Harm.VALUE.to(lost);
+            empty.start();
+            world.run(60_000);
+            assertThat(world.topic("t0").partition(0).isr()).containsExactly(survivor.id());
+
+            world.applications.admin.reassign(T0, List.of(survivor.id(), empty.id()));
+            world.await(
+                    "the reassignment",
+                    () -> world.topic("t0").partition(0).isr().contains(empty.id()));
+            assertThat(world.applications.produce("t0", 0)).isGreaterThanOrEqualTo(source.end);
+            assertAllRecordsExcept(lost);
+        });
+    }
+
+    @Test
+    void aLostRangeDoesNotWaitAgainWhenAStartFindsMoreDamageInItsSegment() {
+        onThreeNodes(() -> {
+            acceptLoss();
+            world.source.stopAll();
+            ok(world.operator.stop("all"));
+            Located lost = batch(leader(), 1, 1);
+            world.world.nodes().forEach(node -> Harm.VALUE.to(batch(node, 1, 1)));
+            assertThat(scrub()).isOne();
+            assertAllRecordsExcept(lost);
+            Node damaged = followers(T0).get(0);
+            Node dead = followers(T0).get(1);
+            world.await("the recorded loss", () -> damaged.repairs().damage().stream()
+                    .anyMatch(damage -> damage.range().state() == DamagedRange.State.RECORDED));
+            damaged.stop().join();
+            dead.kill();
+            Harm.SHORTENED.to(batch(damaged, 1, 8));
+            damaged.start();
+            world.run(60_000);
+            assertThat(damaged.repairs().damage())
+                    .extracting(damage -> damage.range().state())
+                    .containsExactly(DamagedRange.State.RECORDED);
+        });
+    }
+
+    private void assertAllRecordsExcept(Located lost) {
+        Map<Long, SimpleRecord> rest = produced();
+        rest.keySet()
+                .removeIf(offset -> offset >= lost.batch().baseOffset()
+                        && offset <= lost.batch().lastOffset());
+        assertThat(consume(0, source.end)).isEqualTo(rest);
     }
 }

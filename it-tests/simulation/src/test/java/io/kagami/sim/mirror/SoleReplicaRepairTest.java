@@ -12,7 +12,6 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.disk.Decay;
-import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.NodeFiles;
 import io.kagami.sim.world.NodeFiles.Located;
@@ -39,12 +38,6 @@ class SoleReplicaRepairTest extends DamageScenarios {
     /** Until the recovery point is stored, a start after a crash takes damage for a torn write. */
     private void awaitCheckpoint() {
         world.run(60_000);
-    }
-
-    /** The auditor knows no placeholders, so the scenario compares what a consumer gets. */
-    private void acceptLoss() {
-        world.auditor.waive(Invariant.IDENTICAL_BATCHES);
-        world.auditor.waive(Invariant.NO_UNASKED_TRUNCATION);
     }
 
     private void failOverWithoutSource() {
