@@ -11,6 +11,7 @@ import java.util.stream.LongStream;
 /** A regular file: its cached content, its durable content, and the changes between them. */
 final class FileInode extends Inode {
     private static final int SECTOR_BYTES = 512;
+    private static final int PADDING_BYTES = 16 << 10;
 
     /** The channel that holds the lock, or null. */
     SimChannel lockHolder;
@@ -96,7 +97,17 @@ final class FileInode extends Inode {
 
     void shorten(long size) {
         NavigableMap<Long, Byte> lost = new TreeMap<>(originals);
-        LongStream.range(size, size()).forEach(position -> lost.putIfAbsent(position, byteAt(position)));
+        // Preallocated indexes end with megabytes of zeros, which would each take an entry.
+        long end = size();
+        ByteBuffer tail = ByteBuffer.allocate(PADDING_BYTES);
+        while (end - size > 2 * PADDING_BYTES) {
+            cached.read(tail.clear(), end - PADDING_BYTES);
+            if (!Pages.isZero(tail.flip())) {
+                break;
+            }
+            end -= PADDING_BYTES;
+        }
+        LongStream.range(size, end).forEach(position -> lost.putIfAbsent(position, byteAt(position)));
         resize(size, modifiedMs);
         originals.putAll(lost);
         beginForce().run();
