@@ -40,7 +40,7 @@ class ReplicationMutantsTest {
                     edit("broker/partition/ReplicaRole", "watermarks != null && image.isr().size() < minIsr", "false")),
             mutant(
                     "a follower keeps divergent records",
-                    LOSS,
+                    Set.of(Invariant.DURABILITY, Invariant.CONSISTENCY, Invariant.GROUP_OFFSETS, Invariant.REPAIR),
                     mix -> mix.only(Fault.ISOLATION, Fault.ONE_WAY_CUT),
                     edit(
                             "broker/api/fetch/FollowerReader",
@@ -85,7 +85,12 @@ class ReplicationMutantsTest {
                             "(false && (predecessor.test(id) || returned.test(id)))")),
             mutant(
                     "a follower fetches past removed tombstones and markers",
-                    Set.of(Invariant.ISOLATION, Invariant.DELETION, Invariant.DURABILITY, Invariant.CONSISTENCY),
+                    Set.of(
+                            Invariant.ISOLATION,
+                            Invariant.DELETION,
+                            Invariant.DURABILITY,
+                            Invariant.CONSISTENCY,
+                            Invariant.REPAIR),
                     mix -> {
                         mix.compaction = true;
                         mix.transactions = true;
