@@ -117,9 +117,17 @@ class InspectionIT {
                 .containsPattern("damaged +2 +100 +[\\d,]+ +yes")
                 .contains("No differences.");
 
-        long flipped = SegmentDamage.flipByte(kagami, "damaged-0", 3);
-        assertThat(fails("--verify --mirror damaged")).contains(differs(0, flipped, ""), "1 difference found.");
-        run("--verify --mirror damaged --to-offset " + flipped).ok();
+        long flipped;
+        Cli.Result verified;
+        // After a checkpoint, the read before the damaged batch starts the repair, which can overtake the verification.
+        int attempts = 5;
+        do {
+            flipped = SegmentDamage.flipByte(kagami, "damaged-0", 3);
+            run("--verify --mirror damaged --to-offset " + flipped).ok();
+            verified = run("--verify --mirror damaged");
+        } while (verified.exitCode() == 0 && --attempts > 0);
+        assertThat(verified.exitCode()).as("%s", verified).isEqualTo(1);
+        assertThat(verified.out()).contains(differs(0, flipped, ""), "1 difference found.");
         // The verification has started a repair from the source.
         Eventually.succeeds(
                 SOON, () -> assertThat(run("--verify --mirror damaged").out()).contains("No differences."));
