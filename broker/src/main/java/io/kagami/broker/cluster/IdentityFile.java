@@ -35,6 +35,15 @@ final class IdentityFile {
         static final Identity UNKNOWN = new Identity(null, null);
     }
 
+    /** The file is corrupt, and no Raft store replaces it. */
+    static final class Corrupt extends StoreFault {
+        private static final long serialVersionUID = 1L;
+
+        Corrupt(String message, Throwable cause) {
+            super(message, cause);
+        }
+    }
+
     /** The node id in the file must be ours. Beside a Raft store, which has the same facts, a corrupt file counts as missing. */
     static Identity read(Path directory, int nodeId) {
         Path file = directory.resolve(NAME);
@@ -47,7 +56,7 @@ final class IdentityFile {
             throw new StoreFault("cannot read " + file + ": " + FileReason.of(e), e);
         } catch (IllegalArgumentException e) {
             if (!FileRaftStore.belongsToGroup(directory)) {
-                throw new StoreFault(
+                throw new Corrupt(
                         file + " is corrupt: " + e.getMessage()
                                 + ". Restore the file, or delete it to have it rewritten.",
                         e);

@@ -146,11 +146,13 @@ public final class RaftCluster implements Cluster {
         for (int attempt = 1; ; attempt++) {
             try {
                 return open(directory, nodeId, clusterIdOrNull, clock, fatal, link, watch, replicasMax);
-            } catch (StoreDamaged e) {
+            } catch (StoreDamaged | IdentityFile.Corrupt e) {
                 if (attempt == START_ATTEMPTS_MAX || link.equals(QuorumLink.OFFLINE) || !repair(directory)) {
                     throw e;
                 }
-                LOG.warn("The metadata directory has been repaired. Check the disk. The damage was: {}", e.damage());
+                LOG.warn(
+                        "The metadata directory has been repaired. Check the disk. The damage was: {}",
+                        e instanceof StoreDamaged store ? store.damage() : "meta.properties is corrupt");
             } catch (RolledBack | Superseded e) {
                 // After a rollback, the store already holds a new identity, which has nothing to forget.
                 if (attempt == START_ATTEMPTS_MAX) {
