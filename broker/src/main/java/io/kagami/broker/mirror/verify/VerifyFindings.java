@@ -38,6 +38,8 @@ public final class VerifyFindings {
     /** A response waits this long for the ledger, so that a check which follows it agrees with it. */
     private static final long WAIT_MS = 10_000;
 
+    private static final int STORE_ATTEMPTS = 600;
+
     /** Consecutive requests in which every replica was equal from {@code startOffset} to {@code endOffset}. */
     private record Run(long startOffset, long endOffset, long nextOffset) {}
 
@@ -94,8 +96,18 @@ public final class VerifyFindings {
                 .thenCompose(entries -> confirm(
                         request, entries.stream().flatMap(Optional::stream).toList()))
                 .thenCompose(entries -> CompletableFuture.allOf(entries.stream()
-                        .map(entry -> ledger.addFinding(entry).toCompletableFuture())
+                        .map(entry -> store(entry, STORE_ATTEMPTS))
                         .toArray(CompletableFuture<?>[]::new)));
+    }
+
+    /** Continues after the response, because a check must not forget a difference when the ledger's leader changes. */
+    private CompletableFuture<Void> store(LedgerEntry finding, int attempts) {
+        return ledger.addFinding(finding)
+                .toCompletableFuture()
+                .exceptionallyCompose(failure -> attempts == 1
+                        ? CompletableFuture.failedFuture(failure)
+                        : CompletableFuture.runAsync(() -> {}, node.later())
+                                .thenCompose(due -> store(finding, attempts - 1)));
     }
 
     /** Returns the run if this response ends it without a difference. */

@@ -10,6 +10,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Node;
 import java.nio.ByteBuffer;
@@ -172,6 +173,19 @@ class KnownFindingsTest {
             assertThat(world.operator.ledger())
                     .extracting(LedgerEntry::kind)
                     .containsExactly(Kind.COPY_DIFFERS, Kind.REPAIRED, Kind.COPY_DIFFERS);
+        });
+    }
+
+    @Test
+    void aDifferenceIsRecordedOnceTheLedgerAcceptsWritesAgain() {
+        simulate(1, Map.of(), () -> {
+            Node node = world.world.node(1);
+            node.data().fail(DiskCall::changes);
+            verifyAgainstAnotherRecord();
+            world.run(30_000);
+            node.data().repair();
+            world.run(60_000);
+            assertThat(reported()).containsExactly(Kind.REPLICA_DIFFERS);
         });
     }
 
