@@ -24,7 +24,7 @@ import java.util.zip.CRC32C;
  */
 final class DamageCheckpoint {
     private static final Pattern ENTRY =
-            Pattern.compile("([0-9]{1,18}) ([0-9]{1,18}) ([0-9]{1,18}) (PENDING|LOST|RECORDED) [0-9a-f]+");
+            Pattern.compile("([0-9]{1,18}) ([0-9]{1,18}) ([0-9]{1,18}) (PENDING|LOST|COPIED|RECORDED) [0-9a-f]+");
 
     private final Disk disk;
     private final Path directory;
@@ -36,13 +36,13 @@ final class DamageCheckpoint {
         this.ranges = ranges;
     }
 
-    /** The file and its copy. Without its entry, a pending range would be served, and clients would skip its records. */
+    /** The file and its copy. Without its entry, a pending range would no longer wait for a donor. */
     static List<Path> files(Path directory) {
         Path file = directory.resolve(FileNames.DAMAGE);
         return List.of(file, Checkpoint.copyOf(file));
     }
 
-    /** Skips entries that are corrupt in both files, whose placeholders the next scrub finds again. */
+    /** Skips entries that are corrupt in both files, whose placeholders the next read or scrub finds again. */
     static List<DamagedRange> read(Disk disk, Path directory) throws IOException {
         List<DamagedRange> ranges = new ArrayList<>();
         for (Path file : files(directory)) {

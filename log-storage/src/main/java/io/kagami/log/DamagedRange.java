@@ -13,6 +13,8 @@ public record DamagedRange(long startOffset, long endOffset, long affectedOffset
         PENDING,
         /** No intact copy exists. Reads skip the range. */
         LOST,
+        /** As {@link #LOST}, but this log has only found the placeholders, usually because it has copied them from a leader. */
+        COPIED,
         /** As {@link #LOST}, and the loss ledger has the range. */
         RECORDED
     }
@@ -23,6 +25,11 @@ public record DamagedRange(long startOffset, long endOffset, long affectedOffset
 
     public boolean isPending() {
         return state == State.PENDING;
+    }
+
+    /** Whether the range is lost and the loss ledger may lack it. */
+    public boolean isUnrecordedLoss() {
+        return state == State.LOST || state == State.COPIED;
     }
 
     DamagedRange in(State next) {

@@ -25,6 +25,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +38,9 @@ public final class FileLogDirectory implements LogDirectory {
     static final String CLEAN = OffsetTable.CLEAN_MARK;
 
     private static final Logger LOG = LoggerFactory.getLogger(FileLogDirectory.class);
+    private static final long UNFLUSHED_MS_MAX = 600_000;
+    /** For each checkpoint. */
+    private static final int AGED_FLUSHES_MAX = 100;
 
     private final Disk disk;
     private final Path root;
@@ -445,10 +450,11 @@ public final class FileLogDirectory implements LogDirectory {
 
     @Override
     public void checkpoint() {
+        Set<SegmentedLog> aged = longestUnflushed();
         for (PartitionLog log : logs.values()) {
             if (log instanceof SegmentedLog segmented && !segmented.offline()) {
                 try {
-                    segmented.forceForCheckpoint();
+                    segmented.forceForCheckpoint(aged.contains(segmented));
                 } catch (StorageFault offline) {
                     LOG.atDebug().addKeyValue("log", log.name()).log("Log went offline; its offsets stay as they were");
                 }
@@ -463,10 +469,25 @@ public final class FileLogDirectory implements LogDirectory {
         }
     }
 
+    /** After a crash, damage above the recovery point looks like a torn write, so a segment that never rolls must not stay above it. */
+    private Set<SegmentedLog> longestUnflushed() {
+        long nowMs = clock.millis();
+        return logs.values().stream()
+                .flatMap(log -> log instanceof SegmentedLog open && open.isUnflushedFor(UNFLUSHED_MS_MAX, nowMs)
+                        ? Stream.of(Map.entry(open, open.forcedMs()))
+                        : Stream.empty())
+                .sorted(Map.Entry.comparingByValue())
+                .limit(AGED_FLUSHES_MAX)
+                .map(Map.Entry::getKey)
+                .collect(Collectors.toSet());
+    }
+
     @Override
     public void scrubFiles(FileCheck check, Pace pace) throws Pace.Stopped {
         if (isOpenSinceStart(root)) {
             offsets.scrub(check);
+        } else {
+            check.onSkipped(root);
         }
         for (PartitionLog log : logs()) {
             pace.spent(check.takeBytesRead());
@@ -494,7 +515,20 @@ public final class FileLogDirectory implements LogDirectory {
     @Override
     public void removeDeleted() {
         // A full disk cannot wait for file.delete.delay.ms.
-        removed.sweep(space().isFull() ? Long.MAX_VALUE : clock.millis());
+        removed.sweep(space().isFull() ? Long.MAX_VALUE : clock.millis(), this::storeStartOffsets);
+    }
+
+    /** A failure must not keep a full disk from getting space, and the {@link FirstSegmentMark} has the same fact. */
+    private void storeStartOffsets() {
+        try {
+            if (present()
+                    && logs.values().stream()
+                            .anyMatch(log -> log.view().startOffset() > offsets.startOffset(log.name()))) {
+                offsets.write(logs.values());
+            }
+        } catch (IOException e) {
+            LOG.warn("The log start offsets of {} cannot be stored now: {}", root, FileReason.of(e));
+        }
     }
 
     @Override

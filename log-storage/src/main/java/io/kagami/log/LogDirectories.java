@@ -421,8 +421,13 @@ public final class LogDirectories implements LogDirectory {
 
     @Override
     public void scrubFiles(FileCheck check, Pace pace) throws Pace.Stopped {
-        for (FileLogDirectory directory : open()) {
-            directory.scrubFiles(check, pace);
+        for (Slot slot : slots) {
+            FileLogDirectory directory = slot.directory;
+            if (directory == null) {
+                check.onSkipped(slot.path);
+            } else {
+                directory.scrubFiles(check, pace);
+            }
         }
     }
 

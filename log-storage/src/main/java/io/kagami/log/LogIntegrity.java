@@ -31,7 +31,7 @@ public final class LogIntegrity {
 
     private volatile boolean mayHaveSuspects;
 
-    /** @param obstacle why some damage remains pending */
+    /** @param obstacle why a donor that may have missing offsets was not read, or a segment was not repaired */
     public record Result(int rebuiltSegments, int repairedSegments, Optional<String> obstacle) {}
 
     LogIntegrity(SegmentedLog log, boolean hasPendingRanges) {
@@ -69,8 +69,9 @@ public final class LogIntegrity {
     }
 
     private void judge(Examination exam) throws IOException {
-        boolean unknownPlaceholders =
-                exam.knownRanges().isEmpty() && !exam.ranges(Kind.PLACEHOLDER).isEmpty();
+        boolean unknownPlaceholders = exam.ranges(Kind.PLACEHOLDER).stream().anyMatch(hole -> exam.view()
+                .damageIn(hole.startOffset(), hole.endOffset())
+                .isEmpty());
         if (!exam.isIntact() || unknownPlaceholders) {
             exam.segment().integrity().suspect(true);
             onSuspect();

@@ -123,6 +123,12 @@ final class LogLoader implements SegmentLoad.Sink {
         List<Long> bases = List.copyOf(segmentBases(listing));
         refuseIfGone(bases, listing, before);
 
+        if (!bases.isEmpty()
+                && bases.get(0) > before.startOffset()
+                && FirstSegmentMark.find(listing).isEmpty()) {
+            // The leftovers may be the only evidence that retention has moved the log start.
+            new FirstSegmentMark(disk, directory).create(bases.get(0));
+        }
         removeLeftovers(listing);
         removedEnd = RemovalCheckpoint.read(disk, directory);
         digest = DigestCheckpoint.read(disk, directory);
@@ -341,7 +347,7 @@ final class LogLoader implements SegmentLoad.Sink {
         }
     }
 
-    /** After a crash, the checkpoints may predate retention, so only the {@link FirstSegmentMark} counts, or else a checksum without its segment. */
+    /** After a crash, the checkpoints may predate retention, so the {@link FirstSegmentMark} counts first, and then a checksum without its segment. */
     static OptionalLong missingFirstSegment(Path directory, List<Path> listing, long firstBase, Before before) {
         OptionalLong marked = FirstSegmentMark.find(listing);
         if (marked.isPresent()) {
@@ -354,10 +360,22 @@ final class LogLoader implements SegmentLoad.Sink {
         if (orphan.isPresent() && firstBase > before.startOffset()) {
             return orphan;
         }
-        boolean checkpointed = before.clean() || listing.contains(directory.resolve(FIRST_MISSING));
+        boolean checkpointed = before.clean()
+                || listing.contains(directory.resolve(FIRST_MISSING))
+                || isStartCheckpointed(listing, firstBase, before);
         return checkpointed && before.unbrokenFrom() >= 0 && firstBase > before.unbrokenFrom()
                 ? OptionalLong.of(before.unbrokenFrom())
                 : OptionalLong.empty();
+    }
+
+    /** A release that writes checksums keeps a deleted segment's files until it has stored the log start offset. */
+    private static boolean isStartCheckpointed(List<Path> listing, long firstBase, Before before) {
+        return before.startOffset() < firstBase
+                && firstBase <= before.recoveryPoint()
+                && checksumBases(listing).findAny().isPresent()
+                && listing.stream()
+                        .flatMapToLong(file -> FileNames.baseOffset(file, FileNames.LOG + FileNames.DELETED).stream())
+                        .noneMatch(base -> base < firstBase);
     }
 
     static LongStream checksumBases(List<Path> listing) {

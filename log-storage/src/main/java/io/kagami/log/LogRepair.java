@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -68,13 +69,14 @@ final class LogRepair {
         obstacle = obstacle.or(() -> Optional.of(reason));
     }
 
-    /** Whether pending ranges can be filled or given up now. It spares a retry the read of their segment. */
+    /** Whether the ranges can be filled or given up now. It spares a retry the read of their segment. */
     boolean canAdvance(List<DamagedRange> ranges) throws Pace.Stopped {
-        if (ranges.stream().noneMatch(DamagedRange::isPending)) {
+        if (ranges.isEmpty()) {
             return false;
         }
         Refill refill = refill(reliableDonors());
-        return offersAny(refill, ranges) || !mustWait(refill);
+        return offersAny(refill, ranges)
+                || (!mustWait(refill) && ranges.stream().anyMatch(DamagedRange::isPending));
     }
 
     void run(long offset) throws IOException, Pace.Stopped {
@@ -159,7 +161,7 @@ final class LogRepair {
         }
         try (Staging staging = new Staging(disk, directory)) {
             // The checksum also tells whether the offsets that no donor has were gaps.
-            stage(exam, staging, refill, false);
+            stage(exam, staging, refill, Patch::withGaps);
             if (!exam.expected().digest().equals(Optional.of(staging.digest()))) {
                 return false;
             }
@@ -171,7 +173,7 @@ final class LogRepair {
     /** @param copyMayFollow whether a donor that is unavailable now may supply a consistent copy later */
     private void patch(Examination exam, Refill refill, boolean copyMayFollow) throws IOException, Pace.Stopped {
         try (Staging staging = new Staging(disk, directory)) {
-            List<DamagedRange> missing = stage(exam, staging, refill, true);
+            List<DamagedRange> missing = stage(exam, staging, refill, UnaryOperator.identity());
             if (exam.readFailure().isPresent() && refill.missedAny()) {
                 throw exam.readFailure().get();
             }
@@ -202,7 +204,7 @@ final class LogRepair {
         }
     }
 
-    private List<DamagedRange> stage(Examination exam, Staging staging, Refill refill, boolean placeholders)
+    private List<DamagedRange> stage(Examination exam, Staging staging, Refill refill, UnaryOperator<Patch> options)
             throws IOException, Pace.Stopped {
         List<Part> parts = exam.survey().parts();
         ProducerTable producers = commit.producersAt(exam.view(), exam.index());
@@ -212,7 +214,7 @@ final class LogRepair {
             LostOutcomes outcomes =
                     new LostOutcomes(disk, file, parts, index, log.snapshots().openAt(exam.endOffset()));
             Patch patch = new Patch(staging, exam.view().epochs(), producers, outcomes);
-            return (placeholders ? patch : patch.withGaps()).run(file, exam.baseOffset(), parts, refill, pace);
+            return options.apply(patch).run(file, exam.baseOffset(), parts, refill, pace);
         } finally {
             producers.discard();
         }
@@ -293,7 +295,7 @@ final class LogRepair {
         List<DamagedRange> settled = new ArrayList<>();
         for (DamagedRange hole : holes) {
             long affectedOffset = hole.affectedOffset();
-            State state = State.LOST;
+            State state = State.COPIED;
             boolean undecided = false;
             for (DamagedRange known : earlier) {
                 if (known.overlaps(hole.startOffset(), hole.endOffset())) {

@@ -201,13 +201,14 @@ final class LogRescue {
             }
             DamageCheckpoint damage = new DamageCheckpoint(disk, directory, DamageCheckpoint.read(disk, directory));
             damage.keepBytes(file, parts, missing);
-            damage.replace(base, end, missing.stream().map(damage::knownAs).toList());
+            List<DamagedRange> ranges = missing.stream().map(damage::knownAs).toList();
+            damage.replace(base, end, ranges);
             staging.commit();
             epochs = epochs.assign(staging.lastEpoch(), end - 1);
             if (!missing.isEmpty()) {
                 LOG.atError()
                         .addKeyValue("directory", directory)
-                        .addKeyValue("ranges", missing)
+                        .addKeyValue("ranges", ranges)
                         .log("Batches are damaged or missing; the log opens without them until they are repaired");
             }
         }

@@ -93,6 +93,7 @@ public final class OfflineTrim implements AutoCloseable {
             Path directory = directoryOf(cut.log());
             // If the active segment is deleted, an empty one keeps the end offset.
             disk.open(FileNames.of(directory, cut.toOffset(), FileNames.LOG)).close();
+            new FirstSegmentMark(disk, directory).create(cut.toOffset());
             disk.forceDirectory(directory);
             for (long base : baseOffsets(directory)) {
                 if (base < cut.toOffset()) {

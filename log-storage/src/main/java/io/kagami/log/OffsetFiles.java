@@ -240,14 +240,16 @@ final class OffsetFiles implements RecoveryPoint.Written {
         cleaned.values().removeIf(offset -> offset < 0);
         starts.values().removeIf(start -> start == 0);
         aborted.values().removeIf(count -> count == 0);
-        if (!points.equals(recoveryPoints) || !disk.exists(root.resolve(RECOVERY_POINTS))) {
-            write(RECOVERY_POINTS, points);
-            recoveryPoints = points;
-        }
+        // A newer recovery point beside an older start would make deleted segments look lost.
         if (!starts.equals(startOffsets) || !disk.exists(root.resolve(START_OFFSETS))) {
             write(START_OFFSETS, starts);
             startOffsets = starts;
         }
+        if (!points.equals(recoveryPoints) || !disk.exists(root.resolve(RECOVERY_POINTS))) {
+            write(RECOVERY_POINTS, points);
+            recoveryPoints = points;
+        }
+
         if (!cleaned.equals(cleanedOffsets)) {
             write(CLEANED_OFFSETS, cleaned);
             cleanedOffsets = cleaned;

@@ -77,8 +77,12 @@ final class RemovedSegments {
         directories.put(directory, disk);
     }
 
-    /** Removes and closes what is due. */
-    void sweep(long nowMs) {
+    /**
+     * Removes and closes what is due.
+     *
+     * @param beforeRemoval runs before the files of segments are removed
+     */
+    void sweep(long nowMs, Runnable beforeRemoval) {
         List<Doomed> due = new ArrayList<>();
         List<Segment> unread = new ArrayList<>();
         synchronized (this) {
@@ -94,6 +98,9 @@ final class RemovedSegments {
             }
         }
         unread.forEach(RemovedSegments::release);
+        if (!due.isEmpty()) {
+            beforeRemoval.run();
+        }
         due.forEach(this::remove);
         removeDirectories();
     }

@@ -716,13 +716,13 @@ final class SegmentedLog implements PartitionLog {
         force(false);
     }
 
-    /** As {@link #forceSealed}, but includes an active segment that {@link Segment#needsFlush needs it}. */
-    void forceForCheckpoint() {
+    /** As {@link #forceSealed}, but includes an active segment that has aged or {@link Segment#needsFlush needs it}. */
+    void forceForCheckpoint(boolean aged) {
         view.segments().all().forEach(chain::checkpoint);
         integrity.noticeSuspects();
         // The flush of a damaged segment would take the log offline, and its repair flushes it anyway.
         if (integrity.suspects().isEmpty()) {
-            force(view.segments().last().needsFlush());
+            force(aged || view.segments().last().needsFlush());
         }
     }
 
@@ -738,10 +738,17 @@ final class SegmentedLog implements PartitionLog {
 
     /** Whether {@code flush.ms} is over for something that was appended. Any thread. */
     boolean flushDue(long nowMs) {
-        return fence.fault() == null
-                && options.flush().ms() < Long.MAX_VALUE
-                && Pause.of(forcedMs, options.flush().ms()).isOver(nowMs)
-                && view.endOffset() > recovery.point();
+        return options.flush().ms() < Long.MAX_VALUE
+                && isUnflushedFor(options.flush().ms(), nowMs);
+    }
+
+    /** Whether it has unflushed records, and its last flush is that old. Any thread. */
+    boolean isUnflushedFor(long ms, long nowMs) {
+        return fence.fault() == null && Pause.of(forcedMs, ms).isOver(nowMs) && view.endOffset() > recovery.point();
+    }
+
+    long forcedMs() {
+        return forcedMs;
     }
 
     private void force(boolean activeToo) {

@@ -302,7 +302,8 @@ final class SegmentedView implements LogView {
         }
         int intact = segment.verify(
                 new SegmentIntegrity.Read(offset, from, to, afterGap, Math.max(to, limit(index)), endOffsetOf(index)),
-                epochs::epochAt);
+                epochs::epochAt,
+                at -> !damageIn(at, at + 1).isEmpty());
         if (segment.isSuspect()) {
             integrity.onSuspect();
         }

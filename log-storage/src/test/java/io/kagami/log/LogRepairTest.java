@@ -123,6 +123,26 @@ class LogRepairTest {
     }
 
     @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void placeholdersAreNotServedUnreportedWhenTheirCheckpointIsLost(boolean copyExists) throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        damaged.repair(RepairedLog.DOWN);
+        for (Path file : damaged.files("damage-checkpoint.*")) {
+            Files.delete(file);
+        }
+        damaged.crashAndStart();
+        assertThatThrownBy(() -> offsets(damaged)).isInstanceOf(StorageFault.class);
+
+        damaged.repair(copyExists ? replica(PLAIN, 0) : RepairedLog.DOWN);
+        assertThat(offsets(damaged)).hasSize(copyExists ? 20 : 19);
+        assertThat(damaged.view().damage())
+                .filteredOn(DamagedRange::isUnrecordedLoss)
+                .hasSize(copyExists ? 0 : 1);
+    }
+
+    @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void aCopyWithAnotherHistoryIsNotUsed(int epoch) throws Exception {
         RepairedLog damaged = replica(PLAIN, 2);

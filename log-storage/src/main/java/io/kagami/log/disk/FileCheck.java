@@ -17,6 +17,7 @@ public final class FileCheck {
 
     private final Set<Path> repaired = new LinkedHashSet<>();
     private final Set<Path> unrepaired = new LinkedHashSet<>();
+    private final Set<Path> skipped = new LinkedHashSet<>();
     private long bytesRead;
 
     /**
@@ -79,6 +80,11 @@ public final class FileCheck {
         unrepaired.add(file);
     }
 
+    /** The directory is offline, so its files were not verified. */
+    public void onSkipped(Path directory) {
+        skipped.add(directory);
+    }
+
     /** The bytes read since the last call, for a throttle that must wait outside the files' locks. */
     public long takeBytesRead() {
         long bytes = bytesRead;
@@ -92,5 +98,9 @@ public final class FileCheck {
 
     public List<Path> unrepaired() {
         return List.copyOf(unrepaired);
+    }
+
+    public List<Path> skipped() {
+        return List.copyOf(skipped);
     }
 }

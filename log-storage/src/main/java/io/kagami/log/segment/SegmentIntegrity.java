@@ -10,6 +10,7 @@ import java.nio.channels.ClosedChannelException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 import java.util.Optional;
+import java.util.function.LongPredicate;
 import java.util.function.LongToIntFunction;
 
 /** What a segment's files should contain, and whether a reader has found something else. The writer adds batches; the rest is for any thread. */
@@ -184,9 +185,10 @@ public final class SegmentIntegrity {
      * Returns the position up to which the read is intact. Needs a lease. A wrong base offset shows as an overlap with a neighbor, so the
      * headers before and after the read are compared too.
      *
+     * @param isKnownDamage whether the log has a damaged range at an offset; clients would skip any other placeholder unreported
      * @throws Damage if not even the first batch can be served
      */
-    public int verify(Read read, LongToIntFunction epochAt) throws IOException {
+    public int verify(Read read, LongToIntFunction epochAt, LongPredicate isKnownDamage) throws IOException {
         BatchScan scan = segment.scanBelow(read.offset(), read.limit(), BatchScan.threadWindow());
         long nextOffset = segment.baseOffset();
         long previous = scan.position();
@@ -198,7 +200,12 @@ public final class SegmentIntegrity {
                 return read.to();
             }
             boolean served = read.afterGap() || scan.position() >= read.from();
-            if (scan.lastOffset() >= read.endOffset() || (served && (contradicts(scan, epochAt) || !scan.crcValid()))) {
+            boolean unknownPlaceholder = scan.lastOffset() >= read.offset()
+                    && Placeholders.is(scan.header(), scan.at())
+                    && !isKnownDamage.test(scan.lastOffset());
+            if (scan.lastOffset() >= read.endOffset()
+                    || unknownPlaceholder
+                    || (served && (contradicts(scan, epochAt) || !scan.crcValid()))) {
                 return endAt(scan.position(), read);
             }
             previous = scan.position();

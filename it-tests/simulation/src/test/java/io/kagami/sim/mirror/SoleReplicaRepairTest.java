@@ -101,16 +101,36 @@ class SoleReplicaRepairTest extends DamageScenarios {
         });
     }
 
-    @Test
-    void aFirstSegmentThatIsLostWithItsMarkDoesNotPassForDeleted() {
+    @ParameterizedTest
+    @ValueSource(strings = {".log", ""})
+    void aFirstSegmentThatIsLostWithItsMarkDoesNotPassForDeleted(String suffix) {
         onOneNode(() -> {
             awaitCheckpoint();
-            Located first = batch(leader(), 0, 0);
-            leader().kill();
-            Harm.REMOVED.to(first);
+            Node node = leader();
+            Located first = batch(node, 0, 0);
+            node.kill();
+            NodeFiles.of(node, T0, suffix).stream()
+                    .filter(file -> file.getFileName().toString().startsWith("0".repeat(20)))
+                    .forEach(Decay::remove);
             Decay.remove(first.file().resolveSibling("first-segment-0"));
             world.restartAll();
             assertRepaired();
+        });
+    }
+
+    @Test
+    void damageInASegmentThatNeverRolledDoesNotPassForATornWrite() {
+        simulate(() -> {
+            world.source.holes = 0;
+            mirror(5);
+            world.run(12 * 60_000);
+            world.source.stopAll();
+            Located lost = batch(leader(), 0, 1);
+            leader().kill();
+            Harm.VALUE.to(lost);
+            world.restartAll();
+            failOverWithoutSource();
+            assertOnlyLoss(lost.batch().baseOffset(), lost.batch().lastOffset());
         });
     }
 
