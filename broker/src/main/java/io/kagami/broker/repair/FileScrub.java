@@ -6,8 +6,11 @@ import java.util.List;
 
 /** Verifies files that belong to no segment, and rewrites the damaged ones from memory. It blocks the calling thread. */
 public interface FileScrub {
-    /** @param unrepaired the files that could not be read or rewritten */
-    record Result(List<Path> repaired, List<Path> unrepaired) {}
+    /**
+     * @param unrepaired the files that could not be read or rewritten
+     * @param skipped the log directories that are offline
+     */
+    record Result(List<Path> repaired, List<Path> unrepaired, List<Path> skipped) {}
 
     Result run(Pace pace) throws Pace.Stopped;
 }

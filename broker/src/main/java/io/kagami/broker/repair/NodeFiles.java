@@ -38,6 +38,6 @@ public final class NodeFiles implements FileScrub {
             owner.scrub(check, pace);
             pace.spent(check.takeBytesRead());
         }
-        return new Result(check.repaired(), check.unrepaired());
+        return new Result(check.repaired(), check.unrepaired(), check.skipped());
     }
 }

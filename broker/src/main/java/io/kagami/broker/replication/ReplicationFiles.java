@@ -38,7 +38,8 @@ public final class ReplicationFiles {
     /** In the order of the replicas, which changes only when one is added or removed. */
     private List<Entry> written = List.of();
 
-    private long writtenIndex;
+    /** -1 until this process has written the file. */
+    private long writtenIndex = -1;
 
     public ReplicationFiles(Path directory) {
         this.directory = directory;
@@ -92,7 +93,7 @@ public final class ReplicationFiles {
                 now.add(new Entry(replica.id(), Watermarks.ZERO));
             }
         }
-        if (!now.equals(written)) {
+        if (!now.equals(written) || (writtenIndex < 0 && Files.exists(directory.resolve(WATERMARKS)))) {
             write(WATERMARKS, text(now, index));
             written = now;
             writtenIndex = index;
@@ -101,7 +102,7 @@ public final class ReplicationFiles {
 
     /** The epoch of the last shutdown is not checked, because it is obsolete once the node has registered. */
     public synchronized void scrub(FileCheck check) {
-        if (!written.isEmpty()) {
+        if (writtenIndex >= 0) {
             String text = text(written, writtenIndex);
             check.verify(
                     new FileDisk(),

@@ -197,11 +197,7 @@ public final class ScrubLoop implements AutoCloseable {
                 .addKeyValue("bytes", totalBytes)
                 .log(resumed.log().isEmpty() ? "Starting a scrub pass" : "Resuming the scrub pass");
         if (resumed.log().isEmpty()) {
-            try {
-                scrubFiles(own);
-            } catch (RuntimeException e) {
-                skip(own, "the metadata log and the checkpoints", e);
-            }
+            scrubFilesOrSkip(own);
         }
         for (Log log : all) {
             if (log.key().compareTo(resumed.log()) >= 0) {
@@ -216,6 +212,10 @@ public final class ScrubLoop implements AutoCloseable {
         for (long waitedMs = 0; repairs.isBusy() && waitedMs < REPAIR_WAIT_MS; waitedMs += REPAIR_POLL_MS) {
             own.rest(REPAIR_POLL_MS);
         }
+        if (!status().unrepairedFiles().isEmpty()) {
+            // A repair may have created their partition directory again.
+            scrubFilesOrSkip(own);
+        }
         update(own, () -> {
             countRepairs();
             state.end(nowMs());
@@ -224,7 +224,17 @@ public final class ScrubLoop implements AutoCloseable {
         });
     }
 
-    private void scrubFiles(ScrubPace own) throws Pace.Stopped {
+    private void scrubFilesOrSkip(ScrubPace own) throws Pace.Stopped {
+        try {
+            for (Path directory : scrubFiles(own).skipped()) {
+                skip(own, directory.toString(), new StorageFault("the log directory is offline", null));
+            }
+        } catch (RuntimeException e) {
+            skip(own, "the metadata log and the checkpoints", e);
+        }
+    }
+
+    private FileScrub.Result scrubFiles(ScrubPace own) throws Pace.Stopped {
         FileScrub.Result result = files.run(own);
         synchronized (this) {
             state.current.repairedFiles += state.running() ? result.repaired().size() : 0;
@@ -233,6 +243,7 @@ public final class ScrubLoop implements AutoCloseable {
                     .map(Path::toString)
                     .toList();
         }
+        return result;
     }
 
     private void scrubLog(ScrubPace own, Log log, Cursor resumed) throws Pace.Stopped {

@@ -40,6 +40,7 @@ class ScrubLoopTest {
     private final Map<String, Long> endOffsets = new TreeMap<>(Map.of("t", 3L));
     private final Set<String> offline = new HashSet<>();
     private final List<String> read = new ArrayList<>();
+    private List<Path> offlineDirectories = List.of();
     private List<Path> unrepaired = List.of();
     private int segmentBytes = MIB;
     private long growth;
@@ -103,7 +104,7 @@ class ScrubLoopTest {
                     partitions,
                     true,
                     repairs,
-                    pace -> new FileScrub.Result(List.of(), unrepaired),
+                    pace -> new FileScrub.Result(List.of(), unrepaired, offlineDirectories),
                     new ScrubCheckpoint(new FileDisk(), process.path("/metadata"), process.wallClock()),
                     new ScrubLoop.Settings(7 * DAY_MS, MIB));
             made.start();
@@ -262,6 +263,28 @@ class ScrubLoopTest {
             repaired++;
             busy = false;
             assertThat(after(1_000).lastPass().repairedSegments()).isEqualTo(2);
+        });
+    }
+
+    @Test
+    void aPassWithoutALogDirectoryIsNotComplete() {
+        offlineDirectories = List.of(Path.of("data"));
+        simulate(() -> {
+            assertThat(after(2 * MINUTE_MS).completed()).isFalse();
+            assertThat(codes(after(0))).containsExactly(StatusCode.SCRUB_INCOMPLETE);
+        });
+    }
+
+    @Test
+    void aFileThatTheRepairOfItsLogRestoresIsNotReported() {
+        unrepaired = List.of(Path.of("file"));
+        busy = true;
+        simulate(() -> {
+            request(Long.MAX_VALUE);
+            assertThat(codes(after(1_000))).containsExactly(StatusCode.FILE_DAMAGED);
+            unrepaired = List.of();
+            busy = false;
+            assertThat(codes(after(1_000))).isEmpty();
         });
     }
 }
