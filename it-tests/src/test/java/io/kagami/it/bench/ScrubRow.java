@@ -35,6 +35,9 @@ record ScrubRow() implements Row {
     /** The topic that keeps a pass busy. */
     private static final String STORED = "stored";
 
+    /** Single turns vary by more than the 5% that the targets allow. */
+    private static final int TURNS_PER_RUN = 5;
+
     private static final Duration PATIENCE = Duration.ofMinutes(5);
     private static final Duration POLL = Duration.ofMillis(10);
 
@@ -100,7 +103,7 @@ record ScrubRow() implements Row {
         private void compare(Map<String, Double> figures, String base, String variant, String ratio, Work work)
                 throws Exception {
             work.run(true); // warms up
-            int turns = lab.options().runs();
+            int turns = lab.options().runs() * (ratio.equals(CATCH_UP) || ratio.equals(PRODUCE) ? TURNS_PER_RUN : 1);
             double[] without = new double[turns];
             double[] with = new double[turns];
             double[] ratios = new double[turns];
