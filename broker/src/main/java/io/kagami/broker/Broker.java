@@ -571,7 +571,9 @@ public final class Broker implements AutoCloseable {
                         inflatedBytesMax,
                         clock)));
         exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
-        repairs = begun("repairs", new RepairLoop(cluster, logs, partitions, mirrors.calls(), mirrors.inspections()));
+        repairs = begun(
+                "repairs",
+                new RepairLoop(cluster, logs, partitions, mirrors.calls(), mirrors.inspections(), mirrors.states()));
         openScrub(mirrors);
         exposition.addCertificates(security::certificateExpiry, cluster, credentials);
         partitions.phases(mirrors::phase);
@@ -600,7 +602,7 @@ public final class Broker implements AutoCloseable {
     }
 
     private void openScrub(BrokerMirrors mirrors) {
-        repairs.recordLossesIn(mirrors.damage()::record);
+        repairs.recordLossesIn(mirrors::onLoss);
         ScrubCheckpoint checkpoint =
                 new ScrubCheckpoint(new WatchedDisk(new FileDisk(), diskWatch.watch()), config.metadataDir(), clock);
         scrub = begun(

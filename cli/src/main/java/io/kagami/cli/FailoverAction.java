@@ -22,7 +22,8 @@ import picocli.CommandLine.Option;
 final class FailoverAction extends OperationAction {
     @Option(
             names = "--force",
-            description = "Also fail over topics that have not been checked against the source for divergence.")
+            description =
+                    "Also fail over topics that have not been checked against the source for divergence, and give up damaged offsets that block the failover.")
     private boolean force;
 
     FailoverAction(Screen screen, Clusters clusters) {

@@ -126,6 +126,17 @@ public final class CoordinatorGroups {
         return on(shardId, ShardHost::force);
     }
 
+    /** Stores the shard's committed offsets again, after its log has lost records. */
+    public CompletionStage<Void> rewrite(int shardId) {
+        return on(shardId, host -> host.change(Errors.class, GroupShard::onRewrite)
+                .thenCompose(error -> {
+                    if (error != Errors.NONE) {
+                        throw new ShardUnavailable(error, "the committed offsets could not be stored again");
+                    }
+                    return host.force();
+                }));
+    }
+
     /** @param current is tested on the shard's loop, right before the commit; a change that it rejects is left out */
     public CompletionStage<Set<At>> commit(
             int shardId, String group, Map<At, Change> changes, BiPredicate<At, Change> current) {

@@ -11,7 +11,9 @@ import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.coordinator.CoordinatorGroups;
+import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.OffsetRetention;
@@ -28,6 +30,7 @@ import io.kagami.broker.mirror.verify.FindingReview;
 import io.kagami.broker.mirror.verify.RecordVerifier;
 import io.kagami.broker.mirror.verify.VerifyFindings;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.repair.Repairs;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.broker.scrub.ClusterScrub;
 import io.kagami.mirror.ConfigAdmission;
@@ -40,6 +43,7 @@ import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.runtime.RunningMirrors;
 import io.kagami.mirror.status.TotalLag;
@@ -55,6 +59,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
+import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -79,6 +84,7 @@ public final class BrokerMirrors implements AutoCloseable {
     private final StateStore states;
     private final LocalBroker local;
     private final LedgerStore ledger;
+    private final ClusterGroups groups;
     private final MirrorChanges changes;
     private final RunningMirrors engine;
     private final SalvageLoop salvage;
@@ -113,16 +119,9 @@ public final class BrokerMirrors implements AutoCloseable {
         this.changes = new MirrorChanges(cluster, node.clock(), later);
         this.local = new LocalBroker(cluster, partitions, salvage, changes);
         this.pushes = new ClusterPushes(cluster, partitions);
+        this.groups = new ClusterGroups(cluster, calls, groups, local);
         this.engine = new RunningMirrors(
-                new BrokerPorts(
-                        local,
-                        metadata,
-                        states,
-                        ledger,
-                        new ClusterGroups(cluster, calls, groups, local),
-                        states,
-                        pushes,
-                        states.lags()),
+                new BrokerPorts(local, metadata, states, ledger, this.groups, states, pushes, states.lags()),
                 calls::on,
                 options.engine().get(),
                 options.credentials(),
@@ -163,6 +162,28 @@ public final class BrokerMirrors implements AutoCloseable {
 
     public KnownDamage damage() {
         return ledger.knownDamage();
+    }
+
+    public StateStore states() {
+        return states;
+    }
+
+    /**
+     * Records a lost range. What the running nodes still know of an internal topic is written again first, so that no check passes on state that
+     * a restart would lose. Fails during a rolling upgrade, because an earlier release cannot load a ledger with such an entry.
+     */
+    public CompletionStage<Void> onLoss(Repairs.Damage lost) {
+        if (!cluster.image().brokers().hasFormat8()) {
+            return CompletableFuture.failedFuture(new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(), "the ledger records lost ranges once all nodes are upgraded"));
+        }
+        CompletionStage<Void> rewritten =
+                switch (lost.topic()) {
+                    case OwnTopics.MIRROR_STATE -> states.rewrite(lost.partition());
+                    case OffsetsTopic.NAME -> groups.rewrite(lost.partition());
+                    default -> CompletableFuture.completedFuture(null);
+                };
+        return rewritten.thenCompose(done -> damage().record(lost));
     }
 
     /** Synced offsets do not expire while their topic is mirrored; their retention starts at the stop. */

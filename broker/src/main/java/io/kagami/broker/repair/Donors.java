@@ -1,14 +1,18 @@
 package io.kagami.broker.repair;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.mirror.StoredState;
+import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.Removals;
 import io.kagami.log.repair.Donor;
 import io.kagami.log.repair.Donor.Chunk;
 import io.kagami.log.repair.Donor.Unavailable;
+import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.runtime.Inspections;
@@ -20,8 +24,11 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeoutException;
@@ -39,14 +46,19 @@ final class Donors {
     private final Cluster cluster;
     private final NodeCalls calls;
     private final Inspections sources;
+    private final StateStore states;
     private final Map<String, Unavailable> silent = new HashMap<>();
+
+    private final Map<Replica, Source> askedSources = new HashMap<>();
+    private final Set<Replica> incomplete = new HashSet<>();
 
     private record Fetched(Chunk chunk, int throttleMs) {}
 
-    Donors(Cluster cluster, NodeCalls calls, Inspections sources) {
+    Donors(Cluster cluster, NodeCalls calls, Inspections sources, StateStore states) {
         this.cluster = cluster;
         this.calls = calls;
         this.sources = sources;
+        this.states = states;
     }
 
     /** The in-sync replicas, the other replicas, and the source. */
@@ -54,13 +66,13 @@ final class Donors {
         PartitionImage partition = replica.role().image();
         List<Donor> donors = new ArrayList<>();
         partition.replicas().stream()
-                .filter(node -> node != cluster.nodeId() && !isAbandoned(partition, node))
+                .filter(node -> node != cluster.nodeId() && !abandons(replica, node))
                 .sorted(Comparator.comparing(node -> !partition.isr().contains(node)))
                 .forEach(node -> donors.add((from, to) -> readReplica(replica, node, from, to)));
         cluster.image()
                 .topic(replica.topicId())
                 .filter(topic -> topic.mirror() != null)
-                .ifPresent(topic -> donors.add(new Source(replica, topic)));
+                .ifPresent(topic -> donors.add(askedSources.computeIfAbsent(replica, any -> source(replica, topic))));
         donors.add((from, to) -> {
             // Outside the ISR, the range may be one that the next fetch truncates, and whose loss must not be reported.
             if (!isInSync(replica)) {
@@ -71,9 +83,58 @@ final class Donors {
         return donors;
     }
 
-    /** The reassignment that removes a stopped node may itself wait for this repair, because followers cannot fetch a pending range. */
-    private boolean isAbandoned(PartitionImage partition, int node) {
-        return partition.removing().contains(node) && !cluster.image().brokers().isActive(node);
+    /** Whether a copy that may have the replica's lost ranges was left out for now. */
+    boolean omittedAny(Replica replica) {
+        return incomplete.contains(replica);
+    }
+
+    /** Followers cannot fetch a pending range, so a reassignment or a forced stop would otherwise wait for a node that is down. */
+    private boolean abandons(Replica replica, int node) {
+        ClusterImage image = cluster.image();
+        PartitionImage partition = replica.role().image();
+        boolean abandoned = !image.brokers().isActive(node)
+                && (partition.removing().contains(node)
+                        || image.topic(replica.topicId())
+                                .filter(topic -> partition.isr().size()
+                                        < image.policy(topic).minIsr(partition))
+                                .filter(topic -> isForcedToStop(topic, image))
+                                .isPresent());
+        if (abandoned) {
+            incomplete.add(replica);
+        }
+        return abandoned;
+    }
+
+    /** A repeated stop writes no new desired state, so only its operation has the permit. */
+    private static boolean isForcedToStop(TopicImage topic, ClusterImage image) {
+        return topic.stopping()
+                && (topic.permits().contains(Permit.FORCE)
+                        || image.operations().of(topic.mirror()).stream()
+                                .anyMatch(each ->
+                                        !each.hasEnded() && each.request().forcesStopOf(topic.name())));
+    }
+
+    /** A truncation salvages what it removes, so the repair of a log that awaits one must not wait for the source. */
+    private Source source(Replica replica, TopicImage topic) {
+        if (!topic.mirrored()) {
+            return new Source(replica, topic, true, Optional.empty());
+        }
+        String name = "the state of mirror " + topic.mirror();
+        try {
+            requireResponsive(name);
+            StoredState stored = Tasks.orTimeout(states.read(replica.id()).copy(), TIMEOUT_MS)
+                    .join()
+                    .state();
+            boolean unaligned = stored != null && Lifecycle.mayHaveForeignRecords(stored.state());
+            if (unaligned) {
+                incomplete.add(replica);
+            }
+            return new Source(replica, topic, unaligned, Optional.empty());
+        } catch (Unavailable e) {
+            return new Source(replica, topic, false, Optional.of(e));
+        } catch (CompletionException e) {
+            return new Source(replica, topic, false, Optional.of(unavailable(name, Causes.of(e))));
+        }
     }
 
     private boolean isInSync(Replica replica) {
@@ -119,20 +180,26 @@ final class Donors {
     private final class Source implements Donor {
         private final Replica replica;
         private final TopicImage topic;
+        private final boolean mayHaveDiverged;
+        private final Optional<Unavailable> obstacle;
 
-        Source(Replica replica, TopicImage topic) {
+        Source(Replica replica, TopicImage topic, boolean mayHaveDiverged, Optional<Unavailable> obstacle) {
             this.replica = replica;
             this.topic = topic;
+            this.mayHaveDiverged = mayHaveDiverged;
+            this.obstacle = obstacle;
         }
 
         @Override
         public boolean mayHaveDiverged() {
-            // Until a restore has truncated them, the log has records that the source never had.
-            return !topic.mirrored() || topic.permits().contains(Permit.RESTORE);
+            return mayHaveDiverged;
         }
 
         @Override
         public Chunk read(long from, long to) throws Unavailable {
+            if (obstacle.isPresent()) {
+                throw obstacle.get();
+            }
             String name = "the source of mirror " + topic.mirror();
             requireResponsive(name);
             try {

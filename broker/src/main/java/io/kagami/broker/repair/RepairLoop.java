@@ -6,6 +6,8 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.rpc.NodeCalls;
@@ -58,6 +60,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     private final Partitions partitions;
     private final NodeCalls calls;
     private final Inspections sources;
+    private final StateStore states;
     private final ScheduledExecutorService thread = Platform.current().newLoop("repair");
     private final ExecutorService reader = Platform.current().newPool("repair-donor", 1);
     private final Map<LogIntegrity, Episode> episodes = new ConcurrentHashMap<>();
@@ -76,15 +79,23 @@ public final class RepairLoop implements Repairs, AutoCloseable {
         private int attempts;
         private long dueMs;
         private long resignationDueMs;
+        /** The topic's desired-state record under which every copy has responded; -1 while one may still have a lost range. */
+        private long exhaustedAt = -1;
     }
 
     public RepairLoop(
-            Cluster cluster, LogDirectories logs, Partitions partitions, NodeCalls calls, Inspections sources) {
+            Cluster cluster,
+            LogDirectories logs,
+            Partitions partitions,
+            NodeCalls calls,
+            Inspections sources,
+            StateStore states) {
         this.cluster = cluster;
         this.logs = logs;
         this.partitions = partitions;
         this.calls = calls;
         this.sources = sources;
+        this.states = states;
         LocalDonor donor = new LocalDonor(partitions, reader);
         calls.serve(RepairCalls.class, key -> donor);
         thread.scheduleWithFixedDelay(this::tick, TICK_MS, TICK_MS, TimeUnit.MILLISECONDS);
@@ -152,12 +163,12 @@ public final class RepairLoop implements Repairs, AutoCloseable {
         List<Damaged> damaged = damaged();
         Set<LogIntegrity> current = damaged.stream().map(Damaged::log).collect(Collectors.toSet());
         episodes.keySet().retainAll(current);
-        Donors donors = new Donors(cluster, calls, sources);
+        Donors donors = new Donors(cluster, calls, sources, states);
         for (Damaged each : damaged) {
             Episode episode = episodes.computeIfAbsent(each.log(), log -> new Episode());
             boolean news = hasNews(each.log());
             try {
-                if (news || (each.log().needsRepair() && nowMs() >= episode.dueMs)) {
+                if (news || (isOpen(each, episode) && nowMs() >= episode.dueMs)) {
                     attempting = news;
                     episode.attempts = news ? 0 : episode.attempts;
                     attempt(each.replica(), each.log(), episode, donors);
@@ -176,8 +187,21 @@ public final class RepairLoop implements Repairs, AutoCloseable {
         }
     }
 
+    /** A restore makes the source a donor again, and so reopens the ranges that a failover gave up. */
+    private boolean isOpen(Damaged damaged, Episode episode) {
+        return damaged.log().needsRepair() || episode.exhaustedAt != desiredIndex(damaged.replica());
+    }
+
+    private long desiredIndex(Replica replica) {
+        return cluster.image()
+                .topic(replica.topicId())
+                .map(TopicImage::desiredIndex)
+                .orElse(0L);
+    }
+
     private void attempt(Replica replica, LogIntegrity log, Episode episode, Donors donors) throws Pace.Stopped {
         long startMs = nowMs();
+        long desiredIndex = desiredIndex(replica);
         List<DamagedRange> before = lost(replica);
         try {
             LogIntegrity.Result result = log.repair(
@@ -204,6 +228,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
                 LOG.warn("The repair of {} waits: {}", replica, obstacle);
             }
             episode.obstacle = obstacle;
+            episode.exhaustedAt = result.obstacle().isPresent() || donors.omittedAny(replica) ? -1 : desiredIndex;
             replica.onRepaired();
         } finally {
             episode.suspects = log.suspects();
@@ -248,7 +273,7 @@ public final class RepairLoop implements Repairs, AutoCloseable {
 
     private static List<DamagedRange> lost(Replica replica) {
         return replica.view().damage().stream()
-                .filter(range -> range.state() == DamagedRange.State.LOST)
+                .filter(DamagedRange::isUnrecordedLoss)
                 .toList();
     }
 

@@ -26,6 +26,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -36,9 +37,12 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Runs stop commands: writes one metadata record for all topics of a command, and responds when each has its receipt. Used on the mirror's loop only. */
 final class StopCommands {
+    private static final Logger LOG = LoggerFactory.getLogger(StopCommands.class);
     /** After this time without progress, or longer for a large mirror, the operation reports what is unfinished; the partitions continue to stop. */
     private static final long IDLE_MS = 30_000;
 
@@ -63,8 +67,12 @@ final class StopCommands {
     private final List<Waiting> waiting = new ArrayList<>();
     private final Map<Operation, DrainRun> drains = new LinkedHashMap<>();
 
-    /** @param unfinished the topics that had no receipt when they were last checked */
-    private record Waiting(PendingStop stop, Set<String> topics, NavigableSet<String> unfinished) {}
+    /**
+     * @param unfinished the topics that had no receipt when they were last checked
+     * @param damage by topic; it is read only when the stop is slow
+     */
+    private record Waiting(
+            PendingStop stop, Set<String> topics, NavigableSet<String> unfinished, Map<String, List<Notice>> damage) {}
 
     StopCommands(
             MirrorContext mirror,
@@ -227,16 +235,27 @@ final class StopCommands {
     private void await(PendingStop stop, List<String> recorded) {
         Set<String> topics = new TreeSet<>(recorded);
         topics.addAll(stop.alreadyStopped());
-        Waiting command = new Waiting(stop, topics, new TreeSet<>(topics));
+        Waiting command = new Waiting(stop, topics, new TreeSet<>(topics), new HashMap<>());
         waiting.add(command);
         leaders.broadcast(LeaderCalls::applyDesiredStates, this::respondToFinished);
         trackProgress(command, -1);
+        mirror.executor().after(IDLE_MS / 2, () -> readDamage(command));
         int partitions = topics.stream()
                 .flatMap(name -> mirror.cluster().topic(name).stream())
                 .mapToInt(LocalTopic::partitions)
                 .sum();
         if (partitions >= LARGE_STOP_PARTITIONS) {
             mirror.executor().after(STEPS_POLL_MS, () -> trackSteps(command, 0));
+        }
+    }
+
+    /** Followers cannot fetch a range that awaits its repair, which can block the stop. */
+    private void readDamage(Waiting command) {
+        if (waiting.contains(command)) {
+            mirror.whenDone(
+                    mirror.ledger().damage(),
+                    command.damage()::putAll,
+                    failure -> LOG.warn("Cannot tell whether damage blocks a stop: {}", Texts.reason(failure)));
         }
     }
 
@@ -332,6 +351,10 @@ final class StopCommands {
         PendingStop stop = command.stop();
         List<String> unfinished =
                 command.topics().stream().filter(topic -> !isFinished(topic)).toList();
+        unfinished.stream()
+                .flatMap(topic -> command.damage().getOrDefault(topic, List.of()).stream())
+                .filter(notice -> notice.is(StatusCode.DAMAGE_PENDING))
+                .forEach(stop.operation()::warn);
         leaders.statuses(unfinished, statuses -> {
             command.topics().forEach(topic -> stop.add(result(topic, stop.operation(), statuses)));
             stop.finish(command.topics());

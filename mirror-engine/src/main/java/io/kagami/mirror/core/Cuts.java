@@ -1,7 +1,9 @@
 package io.kagami.mirror.core;
 
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * What a log remembers of being cut: another cluster that once mirrored from it does not hear of it, and would take what came afterwards for what
@@ -33,6 +35,17 @@ public record Cuts(List<Cut> all) {
             kept.set(0, new Cut(oldest.offset(), kept.get(0).atMs()));
         }
         return new Cuts(kept);
+    }
+
+    /** The truncations that either remembers. */
+    public Cuts merge(Cuts other) {
+        Cuts merged = NONE;
+        for (Cut cut : Stream.concat(all.stream(), other.all.stream())
+                .sorted(Comparator.comparingLong(Cut::atMs))
+                .toList()) {
+            merged = merged.with(cut.offset(), cut.atMs());
+        }
+        return merged;
     }
 
     /** Below this offset the log is as it was at that time, but for what retention and compaction took. */

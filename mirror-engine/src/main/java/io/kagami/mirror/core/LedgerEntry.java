@@ -51,7 +51,7 @@ public record LedgerEntry(
         REPLICA_DIFFERS,
         /** Of an entry before it: that finding no longer applies. */
         REPAIRED,
-        /** Stored batches were damaged, and no intact copy was found. The mark is the end offset. */
+        /** Stored batches were damaged, and no intact copy was found. The mark counts the earlier losses of the same offsets. */
         DAMAGED,
         /** Records that only the target of a push had, saved before its topic was recreated. */
         TARGET_SALVAGED
@@ -82,6 +82,23 @@ public record LedgerEntry(
                 -1,
                 "the " + kind + " entry for these offsets no longer applies: " + how,
                 null);
+    }
+
+    /** The next {@code DAMAGED} entry for the same offsets. */
+    public LedgerEntry repeated() {
+        return new LedgerEntry(
+                timeMs,
+                mirror,
+                topic,
+                topicId,
+                partition,
+                kind,
+                firstOffset,
+                lastOffset,
+                mark + 1,
+                bytes,
+                action,
+                salvaged);
     }
 
     /** What takes this entry back. */

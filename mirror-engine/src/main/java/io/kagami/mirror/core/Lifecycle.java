@@ -350,6 +350,13 @@ public final class Lifecycle {
         return s != null && s.previous() == STOPPED;
     }
 
+    /** Whether the log may end with records that the source never had or has lost, which an alignment has yet to truncate. */
+    public static boolean mayHaveForeignRecords(PartitionState s) {
+        return s.phase() == STOPPED
+                || neverAligned(s)
+                || (s.error() != null && s.error().is(StatusCode.TRUNCATION_FAILED));
+    }
+
     /** Whether an operator's own command led to this alignment, so that what he permits counts: not in what errors led to later. */
     public static boolean onCommand(PartitionState s) {
         return s != null && s.phase() == LOG_ALIGNMENT && (s.previous() == STOPPED || s.previous() == FAILED);

@@ -22,6 +22,13 @@ public record OperationRequest(String id, MirrorOperation.Kind kind, TopicReques
         return selection.permits().contains(Permit.DRY_RUN);
     }
 
+    public boolean forcesStopOf(String topic) {
+        return kind == MirrorOperation.Kind.STOP
+                && !isDryRun()
+                && selection.permits().contains(Permit.FORCE)
+                && TopicSelector.of(selection.topics(), selection.exclude()).matches(topic);
+    }
+
     /** The topics of a push or a handover are resolved on arrival, so a repeated request can name other ones. */
     public boolean repeats(OperationRequest first) {
         return (kind == MirrorOperation.Kind.PUSH || kind == MirrorOperation.Kind.HANDOVER)

@@ -67,7 +67,8 @@ public enum Remedy {
     UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with kagami acls"),
     CREATE_CREDENTIALS("Create them with kafka-configs"),
     AWAIT_REPAIR(
-            "The repair is automatic. If it waits for a node, start it or reassign the partition without it. If it waits for the source, start that or fail over"),
+            "The repair is automatic. If it waits for a node, start it, reassign the partition without it, or repeat a blocked failover with --force."
+                    + " If it waits for the source, start that or fail over"),
     ACKNOWLEDGE_LOSS("Review the loss with kagami ledger, and then add --acknowledge"),
     FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run kagami storage scrub"),
     RUN_SCRUB("Run kagami storage scrub --status. If the pass is too slow, raise log.scrub.io.max.bytes.per.second"),

@@ -454,6 +454,11 @@ public final class GroupShard implements Shard<Outcome> {
         return offsets.moveBack(token, asked, max, nowMs);
     }
 
+    /** Appends all committed offsets again. The reply is an {@link Errors}. */
+    public Outcome onRewrite(long token, long nowMs) {
+        return offsets.rewrite(token, nowMs);
+    }
+
     /** Topics are gone: so are the offsets committed for them. */
     public Outcome onTopicsDeleted(Set<String> topics, long nowMs) {
         return offsets.topicsDeleted(topics, nowMs);

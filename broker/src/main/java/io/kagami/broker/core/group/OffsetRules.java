@@ -296,6 +296,21 @@ final class OffsetRules {
         return out.reply(token, asked.with(moved, Errors.NONE)).build();
     }
 
+    /** Omits an offset that an open transaction commits, because the later record would win. */
+    Outcome rewrite(long token, long nowMs) {
+        Outcome.Builder out = new Outcome.Builder("", nowMs);
+        for (ClassicGroup group : groups.values()) {
+            group.offsets()
+                    .all()
+                    .forEach((topic, partitions) -> partitions.forEach((partition, commit) -> {
+                        if (!open.has(group.groupId(), topic, partition)) {
+                            out.append(new Offset(group.groupId(), topic, partition, commit));
+                        }
+                    }));
+        }
+        return out.reply(token, Errors.NONE).build();
+    }
+
     Outcome delete(long token, OffsetDeleteRequestData request, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs);
         OffsetDeleteResponseData reply = new OffsetDeleteResponseData();

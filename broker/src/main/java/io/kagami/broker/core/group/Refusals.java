@@ -39,6 +39,9 @@ final class Refusals {
         if (reply instanceof OffsetDeleteResponseData delete) {
             return delete.errorCode() != 0 ? delete : new OffsetDeleteResponseData().setErrorCode(error.code());
         }
+        if (reply instanceof Errors) {
+            return error;
+        }
         if (reply instanceof OffsetMoves moves) {
             return moves.with(Map.of(), error);
         }

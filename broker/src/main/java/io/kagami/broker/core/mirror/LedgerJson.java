@@ -35,7 +35,7 @@ public final class LedgerJson {
                 entry.topicId().toString(),
                 Integer.toString(entry.partition()),
                 entry.kind().name(),
-                Long.toString(entry.firstOffset()),
+                entry.firstOffset() + (entry.kind() == LedgerEntry.Kind.DAMAGED ? "-" + entry.lastOffset() : ""),
                 Long.toString(entry.mark()));
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.broker.core.mirror;
 
+import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LagClock;
 import io.kagami.mirror.core.LagSample;
@@ -8,6 +9,8 @@ import io.kagami.mirror.core.PartitionState;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Partition states, last positions, cuts and offsets seen at sources, of one partition of {@code __mirror_state}: changed by replay alone. One writer. */
@@ -57,6 +60,14 @@ public final class StateTable {
 
     public Map<StoreKey.OfLagClock, LagClock> lagClocks() {
         return lagClocks;
+    }
+
+    private Stream<Map<? extends StoreKey, ?>> tables() {
+        return Stream.of(states, positions, synced, cuts, lags, lagClocks);
+    }
+
+    public List<StoreKey> keys() {
+        return tables().<StoreKey>flatMap(table -> table.keySet().stream()).toList();
     }
 
     /** One record of the log; a null value forgets the key. */
@@ -178,6 +189,48 @@ public final class StateTable {
             write(key, clock);
         }
 
+        /** Appends the key's current value again. */
+        public void rewrite(StoreKey key) {
+            if (!changed.containsKey(key)) {
+                tables().map(table -> table.get(key))
+                        .filter(Objects::nonNull)
+                        .findAny()
+                        .ifPresent(value -> write(key, value));
+            }
+        }
+
+        /** Takes a writer's copy of a record that the log may have lost, unless the stored one is as new. */
+        public void restore(StoreKey.OfState key, StoredState copy) {
+            StoredState stored = stored(key);
+            if (stored == null || stored.state().stateEpoch() < copy.state().stateEpoch()) {
+                write(key, copy);
+            }
+        }
+
+        public void restore(StoreKey.OfPosition key, LastPosition copy) {
+            LastPosition stored = (LastPosition) changed.getOrDefault(key, positions.get(key));
+            if (stored == null
+                    || stored.stopId() < copy.stopId()
+                    || (stored.stopId() == copy.stopId() && stored.endOffset() > copy.endOffset())) {
+                write(key, copy);
+            }
+        }
+
+        public void restore(StoreKey.OfCuts key, Cuts copy) {
+            Cuts stored = (Cuts) changed.getOrDefault(key, cuts.get(key));
+            if (!copy.all().isEmpty()) {
+                write(key, stored == null ? copy : stored.merge(copy));
+            }
+        }
+
+        public void restoreCompleteness(StoreKey.OfSynced key, long copy) {
+            Long stored = (Long) changed.getOrDefault(key, synced.get(key));
+            if (stored == null
+                    || Completeness.of(stored).atMs() <= Completeness.of(copy).atMs()) {
+                write(key, copy);
+            }
+        }
+
         /** Keeps a value that this batch has written. */
         public void forgetUnlessReplaced(StoreKey key) {
             if (!changed.containsKey(key)) {
@@ -186,12 +239,7 @@ public final class StateTable {
         }
 
         public void forget(StoreKey key) {
-            boolean known = states.containsKey(key)
-                    || positions.containsKey(key)
-                    || synced.containsKey(key)
-                    || cuts.containsKey(key)
-                    || lags.containsKey(key)
-                    || lagClocks.containsKey(key);
+            boolean known = tables().anyMatch(table -> table.containsKey(key));
             if (known || changed.containsKey(key)) {
                 write(key, null);
             }

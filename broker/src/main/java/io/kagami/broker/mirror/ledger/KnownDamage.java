@@ -10,7 +10,6 @@ import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.log.DamagedRange;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LedgerEntry;
-import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
@@ -20,12 +19,10 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Joins the two places that know damage: a broker reports a range until it is repaired or in the ledger, and the ledger until it is
@@ -46,32 +43,30 @@ public final class KnownDamage {
         this.clock = clock;
     }
 
-    /** Fails during a rolling upgrade, because an earlier release cannot load a ledger with such an entry. */
+    /** Requires format 8. */
     public CompletionStage<Void> record(Repairs.Damage lost) {
         ClusterImage image = cluster.image();
-        if (!image.brokers().hasFormat8()) {
-            return CompletableFuture.failedFuture(new Refused(
-                    Errors.UNSUPPORTED_VERSION.code(), "the ledger records lost ranges once all nodes are upgraded"));
-        }
         DamagedRange range = lost.range();
         String action = "the stored batches were damaged and no intact copy was found; consumers skip them"
                 + (range.affectedOffset() < range.startOffset()
                         ? "; the damage begins at offset " + range.startOffset()
                                 + ", and transactions that may have ended in it count as aborted"
                         : "");
-        return ledger.addLoss(new LedgerEntry(
-                clock.millis(),
-                image.topic(lost.topicId()).map(TopicImage::mirror).orElse(""),
-                lost.topic(),
-                lost.topicId(),
-                lost.partition(),
-                LedgerEntry.Kind.DAMAGED,
-                range.affectedOffset(),
-                ScrubStatus.lastOffset(range),
-                range.endOffset(),
-                -1,
-                action,
-                null));
+        return ledger.addLoss(
+                new LedgerEntry(
+                        clock.millis(),
+                        image.topic(lost.topicId()).map(TopicImage::mirror).orElse(""),
+                        lost.topic(),
+                        lost.topicId(),
+                        lost.partition(),
+                        LedgerEntry.Kind.DAMAGED,
+                        range.affectedOffset(),
+                        ScrubStatus.lastOffset(range),
+                        0,
+                        -1,
+                        action,
+                        null),
+                range.state() == DamagedRange.State.COPIED);
     }
 
     /** The unacknowledged losses, or a warning that the ledger cannot be read. */

@@ -42,8 +42,12 @@ public interface LedgerCalls {
     /** The offsets of the records that have these identities, if any. */
     CompletionStage<List<Long>> locate(Set<String> identities);
 
-    /** Takes a {@code DAMAGED} entry from any replica. */
-    CompletionStage<Void> addLoss(LedgerEntry loss);
+    /**
+     * Takes a {@code DAMAGED} entry from any replica. Offsets that are lost again after an acknowledgement get another entry.
+     *
+     * @param copied whether the replica has only copied the placeholders of an earlier loss
+     */
+    CompletionStage<Void> addLoss(LedgerEntry loss, boolean copied);
 
     /** The unacknowledged {@code DAMAGED} entries. */
     CompletionStage<List<LedgerEntry>> openLosses();

@@ -138,6 +138,11 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
             return acknowledgements.contains(id);
         }
 
+        private boolean isAcknowledged(LedgerEntry entry) {
+            Stored stored = offsets.get(hash(LedgerJson.identity(entry)));
+            return stored != null && isAcknowledged(stored.entryIdOrNull());
+        }
+
         @Override
         public void clear() {
             losses = new OpenLosses();
@@ -397,9 +402,18 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Void> addLoss(LedgerEntry loss) {
-        return shards.get(0).submit(adds -> {
-            adds.add(LedgerJson.identity(loss), LedgerJson.write(loss), loss);
+    public CompletionStage<Void> addLoss(LedgerEntry loss, boolean copied) {
+        Shard<Adds, Index> shard = shards.get(0);
+        if (loss.topic().equals(topic.name())) {
+            // The index must not keep entries that nobody can list or acknowledge.
+            shard.commits().reload();
+        }
+        return shard.submit(adds -> {
+            LedgerEntry entry = loss;
+            while (!copied && adds.index.isAcknowledged(entry)) {
+                entry = entry.repeated();
+            }
+            adds.add(LedgerJson.identity(entry), LedgerJson.write(entry), entry);
             return null;
         });
     }

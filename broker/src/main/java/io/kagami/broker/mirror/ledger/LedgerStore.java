@@ -237,8 +237,8 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
         return damage.byTopic();
     }
 
-    CompletionStage<Void> addLoss(LedgerEntry loss) {
-        return write(ledger -> ledger.addLoss(loss));
+    CompletionStage<Void> addLoss(LedgerEntry loss, boolean copied) {
+        return write(ledger -> ledger.addLoss(loss, copied));
     }
 
     CompletionStage<List<LedgerEntry>> openLosses() {

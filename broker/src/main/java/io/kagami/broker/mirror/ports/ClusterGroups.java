@@ -52,6 +52,9 @@ public final class ClusterGroups implements LocalGroups {
 
         CompletionStage<Void> flush(int shard);
 
+        /** Requires format 8. */
+        CompletionStage<Void> rewrite(int shard);
+
         /** Omits the shards that cannot be read. */
         CompletionStage<Map<String, Arrival>> arrivals(List<Integer> shards, String mirror);
 
@@ -225,6 +228,11 @@ public final class ClusterGroups implements LocalGroups {
         return reads.request(topic).thenApply(all -> all.getOrDefault(new At(topic, partition), Map.of()));
     }
 
+    /** See {@link CoordinatorGroups#rewrite}. */
+    public CompletionStage<Void> rewrite(int shard) {
+        return router.call(shard, calls -> calls.rewrite(shard));
+    }
+
     private static Map<At, Map<String, Committed>> byPartition(Map<String, Standing> groups) {
         Map<At, Map<String, Committed>> all = new HashMap<>();
         groups.forEach((group, standing) -> standing.offsets()
@@ -297,6 +305,11 @@ public final class ClusterGroups implements LocalGroups {
         @Override
         public CompletionStage<Void> flush(int shard) {
             return local.flush(shard);
+        }
+
+        @Override
+        public CompletionStage<Void> rewrite(int shard) {
+            return local.rewrite(shard);
         }
 
         @Override

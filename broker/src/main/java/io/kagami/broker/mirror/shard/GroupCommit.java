@@ -104,6 +104,11 @@ public final class GroupCommit<B extends GroupCommit.Batch> implements AutoClose
         post(this::beginLoad);
     }
 
+    /** Reads the log again before the next write. */
+    public void reload() {
+        post(() -> renewal = -1);
+    }
+
     /** Completes when all that was on disk has been read for the first time. */
     public CompletableFuture<Void> loaded() {
         return loaded;

@@ -40,6 +40,17 @@ public interface StateCalls {
             Cuts cuts,
             Long completeness) {
         static final Rows NONE = new Rows(-1, -1, null, null, Map.of(), Cuts.NONE, null);
+
+        /** Keeps a state of the earlier copy that the shard has lost, because its partition still runs in that state. */
+        Rows keepingStateOf(Rows earlier) {
+            boolean lost = earlier.state != null
+                    && incarnation == earlier.incarnation
+                    && earlier.mirror.equals(mirror)
+                    && (state == null
+                            || state.state().stateEpoch()
+                                    < earlier.state.state().stateEpoch());
+            return lost ? new Rows(version, incarnation, mirror, earlier.state, positions, cuts, completeness) : this;
+        }
     }
 
     record Proposal(String mirror, PartitionState next, int leaderEpoch, int expectedStateEpoch) {}
@@ -88,4 +99,10 @@ public interface StateCalls {
 
     /** Requires format 8. */
     CompletionStage<Void> removeOffsets(int shard, int coordinator, String mirror, List<StoreKey.OfSynced> keys);
+
+    /** Merges the copies of partition leaders into a shard whose log has lost records. Requires format 8. */
+    CompletionStage<Void> restore(int shard, Map<Writer, Rows> copies);
+
+    /** Appends all that the shard has in memory again. Requires format 8. */
+    CompletionStage<Void> rewrite(int shard);
 }

@@ -26,6 +26,7 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -305,6 +306,51 @@ final class StateShards implements StateCalls, AutoCloseable {
     public CompletionStage<Void> removeOffsets(
             int shard, int coordinator, String mirror, List<StoreKey.OfSynced> keys) {
         return asCoordinator(shard, coordinator, mirror, batch -> keys.forEach(batch::forget));
+    }
+
+    @Override
+    public CompletionStage<Void> restore(int shard, Map<Writer, Rows> copies) {
+        return shards.get(shard).submit(writes -> {
+            copies.forEach((writer, copy) -> restore(
+                    requireLeader(writer, copy.incarnation()),
+                    writer.partition().partition(),
+                    copy,
+                    writes));
+            return null;
+        });
+    }
+
+    private static void restore(TopicImage owner, int partition, Rows copy, Writes writes) {
+        StateTable.Batch batch = writes.batch();
+        writes.held().sources.addAll(copy.positions().keySet());
+        copy.positions()
+                .forEach((source, position) ->
+                        batch.restore(new StoreKey.OfPosition(source, owner.id(), partition), position));
+        batch.restore(new StoreKey.OfCuts(owner.id(), owner.incarnation(), partition), copy.cuts());
+        if (copy.state() == null || !copy.mirror().equals(owner.mirror())) {
+            return;
+        }
+        batch.restore(new StoreKey.OfState(owner.mirror(), owner.id(), owner.incarnation(), partition), copy.state());
+        if (copy.completeness() != null) {
+            batch.restoreCompleteness(
+                    new StoreKey.OfSynced(owner.mirror(), null, owner.id(), owner.incarnation(), partition),
+                    copy.completeness());
+        }
+    }
+
+    @Override
+    public CompletionStage<Void> rewrite(int shard) {
+        return readHere(shard, StateTable::keys).thenCompose(keys -> rewrite(shard, keys.iterator()));
+    }
+
+    private CompletionStage<Void> rewrite(int shard, Iterator<StoreKey> keys) {
+        return writeHere(shard, batch -> {
+                    while (keys.hasNext() && batch.bytes() < GroupCommit.BATCH_BYTES_MAX) {
+                        batch.rewrite(keys.next());
+                    }
+                    return keys.hasNext();
+                })
+                .thenCompose(more -> more ? rewrite(shard, keys) : CompletableFuture.completedFuture(null));
     }
 
     private CompletionStage<Void> asCoordinator(

@@ -3,6 +3,7 @@ package io.kagami.broker.mirror.state;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.coordinator.CurrentImage;
+import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.Mirroring;
@@ -24,6 +25,7 @@ import io.kagami.broker.mirror.state.StateCalls.StopPosition;
 import io.kagami.broker.mirror.state.StateCalls.Write;
 import io.kagami.broker.mirror.state.StateCalls.Writer;
 import io.kagami.broker.mirror.state.StateCalls.Written;
+import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
@@ -36,6 +38,7 @@ import io.kagami.mirror.ports.MirrorJournal.Fenced;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -48,6 +51,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -63,10 +67,18 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     /** A small cluster has few writes to collect, and pauses less. */
     private static final int PARTITIONS_PER_PAUSE_MS = 20;
 
+    private static final long RESTORE_TIMEOUT_MS = 30_000;
+
     /** The copy of one partition's records, and the elected epoch in which they were read. */
     private record Claim(int electedEpoch, Rows rows) {}
 
+    /** What a node that has found a loss in a shard asks of every broker. Requires format 8. */
+    interface CopyCalls {
+        CompletionStage<Void> restore(int shard);
+    }
+
     private final Cluster cluster;
+    private final NodeCalls calls;
     private final InternalTopic topic;
     private final StateShards local;
     private final ShardRouter<StateCalls> router;
@@ -80,6 +92,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
 
     public StateStore(ShardContext node, InternalTopic topic) {
         this.cluster = node.cluster();
+        this.calls = node.calls();
         this.topic = topic;
         this.local = new StateShards(node, topic);
         this.router = new ShardRouter<>(cluster, node.calls(), topic.name(), StateCalls.class, local);
@@ -87,6 +100,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         this.writeRounds = new ShardBatcher<>(
                 (number, writes) -> router.call(number, shard -> shard.writeAll(number, writes)), this::pauseMs);
         this.currentImage = new CurrentImage(cluster);
+        calls.serve(CopyCalls.class, key -> this::restoreCopies);
     }
 
     private long pauseMs(int shards) {
@@ -188,6 +202,31 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
         });
     }
 
+    /** Stores again what the running nodes know of a shard whose log has lost records. Its leader may have loaded it after the loss. */
+    public CompletionStage<Void> rewrite(int number) {
+        Brokers brokers = cluster.image().brokers();
+        return Tasks.all(Stream.concat(
+                                Stream.of(cluster.nodeId()),
+                                brokers.all().stream().map(BrokerImage::id).filter(brokers::isActive))
+                        .distinct()
+                        .map(node -> calls.on(node, CopyCalls.class, "", RESTORE_TIMEOUT_MS)
+                                .restore(number)
+                                .toCompletableFuture())
+                        .toList())
+                .thenCompose(restored -> router.call(number, shard -> shard.rewrite(number)));
+    }
+
+    private CompletionStage<Void> restoreCopies(int number) {
+        Map<Writer, Rows> copies = new HashMap<>();
+        claims.forEach((id, claim) -> {
+            Rows rows = rows(id.topicId(), id.partition());
+            if (local.shardOf(id) == number && !rows.equals(Rows.NONE)) {
+                copies.put(new Writer(id, cluster.nodeId(), claim.electedEpoch()), rows);
+            }
+        });
+        return router.call(number, shard -> shard.restore(number, copies));
+    }
+
     private static Rows newer(Rows known, Rows fresh) {
         return fresh.version() >= known.version() ? fresh : known;
     }
@@ -254,7 +293,14 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
                         throw new Refused(written.error(), written.message());
                     }
                     claims.computeIfPresent(
-                            id, (key, claim) -> new Claim(claim.electedEpoch(), newer(claim.rows(), written.rows())));
+                            id,
+                            (key, claim) -> new Claim(
+                                    claim.electedEpoch(),
+                                    newer(
+                                            claim.rows(),
+                                            change.state() == null
+                                                    ? written.rows().keepingStateOf(claim.rows())
+                                                    : written.rows())));
                     if (written.error() != 0) {
                         throw new Fenced(written.error(), written.message());
                     }

@@ -3,6 +3,7 @@ package io.kagami.sim.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.log.DamagedRange;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.status.Notice;
@@ -146,6 +147,29 @@ abstract class DamageScenarios extends PartitionScenarios {
     void acceptLoss() {
         world.auditor.waive(Invariant.IDENTICAL_BATCHES);
         world.auditor.waive(Invariant.NO_UNASKED_TRUNCATION);
+    }
+
+    /** Flips a bit of the partition's last batch on every replica. */
+    void harmLastBatch(TopicPartition partition) {
+        for (Node node : world.world.nodes()) {
+            List<Located> batches = NodeFiles.batches(node, partition);
+            Harm.VALUE.to(batches.get(batches.size() - 1));
+        }
+    }
+
+    void acknowledgeLosses() {
+        world.await("the recorded losses", () -> world.world.nodes().stream()
+                .flatMap(node -> node.repairs().damage().stream())
+                .allMatch(damage -> damage.range().state() == DamagedRange.State.RECORDED));
+        Operator.CliResult result = world.operator.cli("ledger", "--acknowledge");
+        assertThat(result.exitCode()).as("%s", result).isZero();
+    }
+
+    /** Starts no scrub. */
+    void awaitRefill() {
+        world.await("the refill", () -> world.world.nodes().stream()
+                .allMatch(node -> node.repairs().damage().isEmpty()));
+        assertAllRecords();
     }
 
     void assertAllRecords() {

@@ -1,9 +1,15 @@
 package io.kagami.sim.mirror;
 
+import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.DamagedRange;
+import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.raft.StoreDamaged;
 import io.kagami.sim.disk.Decay;
 import io.kagami.sim.fault.DiskAudit;
@@ -15,6 +21,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -128,6 +135,20 @@ class ReplicaRepairTest extends DamageScenarios {
     }
 
     @Test
+    void aVoterRejoinsWithOnlyItsSeatIntact() {
+        onThreeNodes(() -> {
+            Node node = followers(T0).get(0);
+            node.kill();
+            Decay.remove(node.machine().files().getPath(Node.METADATA, "state.raft"));
+            Decay.remove(node.machine().files().getPath(Node.METADATA, "group.raft"));
+            Decay.flip(node.machine().files().getPath(Node.METADATA, "meta.properties"), 40, 0);
+            world.restartAll();
+            Health.awaitRecovery(world.world);
+            assertRepaired();
+        });
+    }
+
+    @Test
     void twoOfThreeReplicasHaveDifferentDamage() {
         onThreeNodes(() -> {
             world.source.stopAll();
@@ -209,25 +230,130 @@ class ReplicaRepairTest extends DamageScenarios {
         });
     }
 
-    @Test
-    void aRestoreDoesNotWaitForTheRepairOfDrillRecords() {
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aRestoreOrAStartDoesNotWaitForTheRepairOfDrillRecords(boolean restore) {
         onThreeNodes(() -> {
             acceptLoss();
             ok(world.operator.stop("all"));
             world.applications.produce("t0", 0);
-            for (Node node : world.world.nodes()) {
-                List<Located> batches = NodeFiles.batches(node, T0);
-                Harm.VALUE.to(batches.get(batches.size() - 1));
-            }
-            ok(world.operator.restore("all"));
+            harmLastBatch(T0);
+            ok(restore ? world.operator.restore("all") : world.operator.start("t0", Permit.TRUNCATE_LOCAL));
             produce(5);
             world.awaitEqual();
             assertAllRecords();
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTruncationDoesNotWaitForTheRepairOfRecordsThatTheSourceHasLost(boolean recopy) {
+        onThreeNodes(() -> {
+            acceptLoss();
+            if (!recopy) {
+                world.allowTruncation("t0");
+            }
+            harmLastBatch(T0);
+            source.crash(2);
+            if (recopy) {
+                world.awaitPhase("t0", Phase.FAILED);
+                // The command reports the first attempt, which finds the damage.
+                world.operator.recover("t0", Permit.RECOPY);
+            }
+            world.await("the truncation", () -> copy().end() == source.end);
+            produce(5);
+            world.awaitEqual();
+            awaitRefill();
+        });
+    }
+
+    @Test
+    void aRestoreFetchesWhatTheFailoverGaveUpAndEachLossIsReported() {
+        onThreeNodes(() -> {
+            acceptLoss();
+            for (int losses = 1; losses <= 2; losses++) {
+                world.source.stopAll();
+                Located lost = batch(leader(), 1, 1);
+                world.world.nodes().forEach(node -> Harm.VALUE.to(batch(node, 1, 1)));
+                assertThat(scrub()).isOne();
+                ok(world.operator.stop("all"));
+                assertAllRecordsExcept(lost);
+                acknowledgeLosses();
+                assertThat(world.operator.ledger())
+                        .filteredOn(LedgerEntry::kind, LedgerEntry.Kind.DAMAGED)
+                        .hasSize(losses);
+
+                world.source.startAll();
+                ok(world.operator.restore("all"));
+                awaitRefill();
+            }
+        });
+    }
+
+    @Test
+    void aReplicaThatCopiesAnAcknowledgedLossDoesNotReportItAgain() {
+        onThreeNodes(() -> {
+            acceptLoss();
+            world.source.stopAll();
+            ok(world.operator.stop("all"));
+            world.world.nodes().forEach(node -> Harm.VALUE.to(batch(node, 1, 1)));
+            assertThat(scrub()).isOne();
+            acknowledgeLosses();
+            Node empty = followers(T0).get(0);
+            empty.stop().join();
+            empty.data().wipe();
+            world.restartAll();
+            Health.awaitRecovery(world.world);
+            scrub();
+            world.run(5_000);
+            assertThat(empty.repairs().damage())
+                    .extracting(damage -> damage.range().state())
+                    .containsExactly(DamagedRange.State.RECORDED);
+            assertThat(world.operator.ledger())
+                    .filteredOn(LedgerEntry::kind, LedgerEntry.Kind.DAMAGED)
+                    .hasSize(1);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void onlyAForcedFailoverGivesUpTheCopyOfADeadNodeWhichIsFetchedWhenItReturns(boolean wiped) {
+        settings.put("min.insync.replicas", "2");
+        onThreeNodes(() -> {
+            acceptLoss();
+            world.source.stopAll();
+            Node follower = followers(T0).get(0);
+            List<Node> survivors = List.of(leader(), follower);
+            Located lost = batch(leader(), SEGMENTS - 1, 8);
+            followers(T0).get(1).kill();
+            world.run(60_000);
+            if (wiped) {
+                follower.stop().join();
+                follower.data().wipe();
+                Harm.VALUE.to(lost);
+                follower.start();
+            } else {
+                survivors.forEach(Node::kill);
+                survivors.forEach(node -> Harm.SHORTENED.to(batch(node, SEGMENTS - 1, 8)));
+                survivors.forEach(Node::start);
+            }
+            world.run(60_000);
+
+            MirrorResponse blocked = world.operator.stop("all");
+            assertThat(Operator.errorOf(blocked)).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
+            assertThat(blocked.notices()).anyMatch(notice(StatusCode.DAMAGE_PENDING));
+            ok(world.operator.stop("all", Permit.FORCE));
+            assertThat(world.applications.produce("t0", 0)).isGreaterThanOrEqualTo(source.end);
+            assertAllRecordsExcept(lost);
+
+            world.restartAll();
+            awaitRefill();
+        });
+    }
+
     @Test
     void aReassignmentEndsTheWaitForADeadNodeWhileTheIsrIsBelowItsMinimum() {
+        settings.put("min.insync.replicas", "2");
         onThreeNodes(() -> {
             acceptLoss();
             world.source.stopAll();
