@@ -5,6 +5,7 @@ import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.Violation;
 import io.kagami.sim.world.World;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +25,9 @@ public final class Corruption {
     private final World world;
     private final Set<Node> victims = new HashSet<>();
     private final Set<String> damagedKinds = new HashSet<>();
+    /** The lost ranges of which retention had deleted all other copies. */
+    private final Set<List<?>> expired = new HashSet<>();
+
     private Scrubs scrubs;
     private int strikes;
 
@@ -66,10 +70,23 @@ public final class Corruption {
                                 || (damage.isEmpty() && totals.equals(new Repairs.Totals(0, 0, 0))),
                         Invariant.NO_FALSE_DAMAGE,
                         report);
-                Violation.require(totals.lostRanges() == 0, Invariant.REPAIR, report);
+                damage.stream()
+                        .filter(each -> !each.range().isPending() && isDeletedElsewhere(node, each))
+                        .forEach(each -> expired.add(List.of(
+                                each.topicId(), each.partition(), each.range().endOffset())));
+                Violation.require(totals.lostRanges() <= expired.size(), Invariant.REPAIR, report);
             }
         }
         world.scheduler().after(WATCH_MS, this::watch);
+    }
+
+    private boolean isDeletedElsewhere(Node damaged, Repairs.Damage lost) {
+        List<Long> starts = world.nodes().stream()
+                .filter(node -> node != damaged && node.ready())
+                .flatMap(node -> node.partitions().replica(lost.topic(), lost.partition()).stream())
+                .map(replica -> replica.view().startOffset())
+                .toList();
+        return !starts.isEmpty() && Collections.min(starts) >= lost.range().endOffset();
     }
 
     void scrubAny() {
