@@ -220,7 +220,12 @@ class ProducerModelTest {
             }
             int known = mine.get(mine.size() - 1).epoch();
             List<Sent> current = ofCurrentEpoch(producer);
-            for (Sent sent : current.subList(Math.max(0, current.size() - 5), current.size())) {
+            int oldest = Math.max(0, current.size() - 5);
+            for (int i = oldest + 1; i < current.size(); i++) {
+                // A mirrored producer has restarted its sequence.
+                oldest = current.get(i).first() == 0 && current.get(i - 1).last() != MAX ? i : oldest;
+            }
+            for (Sent sent : current.subList(oldest, current.size())) {
                 if (epoch == known && sent.first() == first && sent.records() == records) {
                     return new Answer(sent.base(), null);
                 }

@@ -78,9 +78,9 @@ public record ProducerEntry(
         return null;
     }
 
-    /** After one more batch; another epoch starts a new list. */
+    /** After one more batch. Another epoch starts a new list, and so does an old client that restarts at sequence 0 within its epoch. */
     ProducerEntry withBatch(short batchEpoch, Batch batch, boolean transactional) {
-        boolean same = batchEpoch == epoch;
+        boolean same = batchEpoch == epoch && (batch.firstSequence() != 0 || lastSequence() == Integer.MAX_VALUE);
         int kept = same ? Math.min(batches.size(), BATCHES_MAX - 1) : 0;
         Batch[] last = new Batch[kept + 1];
         for (int i = 0; i < kept; i++) {

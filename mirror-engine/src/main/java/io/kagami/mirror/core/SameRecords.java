@@ -6,6 +6,7 @@ import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.records.RecordCursor;
 import io.kagami.protocol.records.RecordHeader;
 import io.kagami.protocol.records.RecordView;
 import java.nio.ByteBuffer;
@@ -101,6 +102,38 @@ public final class SameRecords {
             return records(RecordBatches.of(ours).get(0), RecordBatches.of(there));
         } catch (MalformedRecords unreadable) {
             return Verdict.UNKNOWN; // not for us to judge; consumers are told the same by both sides
+        }
+    }
+
+    /**
+     * Whether a producer's batch is the one that the log has from this offset on. The source may have recompressed it or replaced its timestamps.
+     *
+     * @return UNKNOWN if a cleaner has removed the records that could tell
+     */
+    public static Verdict judgeRetry(ByteBuffer sent, ByteBuffer stored, long firstOffset) {
+        try {
+            BatchView batch = RecordBatches.of(sent).get(0);
+            BatchView copy = RecordBatches.of(stored).get(0);
+            if (copy.baseOffset() != firstOffset) {
+                return Verdict.UNKNOWN;
+            }
+            RecordCursor ours = new RecordCursor(batch);
+            RecordCursor theirs = new RecordCursor(copy);
+            Verdict verdict = Verdict.UNKNOWN;
+            for (long offset = firstOffset; theirs.next(); verdict = Verdict.SAME) {
+                for (; offset <= theirs.offset(); offset++) {
+                    if (!ours.next()) {
+                        return Verdict.OTHER;
+                    }
+                }
+                if (!ours.content().equals(theirs.content())
+                        || (!copy.logAppendTime() && ours.timestamp() != theirs.timestamp())) {
+                    return Verdict.OTHER;
+                }
+            }
+            return verdict;
+        } catch (MalformedRecords invalid) {
+            return Verdict.OTHER; // The source has validated the stored batch.
         }
     }
 

@@ -3,6 +3,7 @@ package io.kagami.mirror.forward;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerAlias;
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.log.core.ProducerIdRange;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Drain;
@@ -144,7 +145,10 @@ final class PartitionForward {
     private boolean isOwn(long producerId) {
         long original = ProducerAlias.original(producerId, namespace);
         return ProducerAlias.isAlias(producerId)
-                && (original >>> Integer.SIZE == 0 || queues.containsKey(original) || queues.containsKey(producerId));
+                && (original >>> Integer.SIZE == 0
+                        || ProducerIdRange.of(mirror.cluster().clusterId()).contains(original)
+                        || queues.containsKey(original)
+                        || queues.containsKey(producerId));
     }
 
     ProducerEntry stored(long producerId) {
@@ -159,23 +163,23 @@ final class PartitionForward {
                 .add(write);
     }
 
-    /** Returns false unless the mirror has already copied this batch. */
-    boolean acceptDuplicate(PendingWrite write) {
-        ProducerEntry.Batch copy = write.isIdempotent()
+    /** The mirrored batch with this write's producer ID, epoch and sequences, or null. */
+    ProducerEntry.Batch withSameSequences(PendingWrite write) {
+        return write.isIdempotent()
                 ? stored(write.producerId())
                         .appended(
                                 write.epoch(),
                                 write.sequence(),
                                 ProducerEntry.plus(write.sequence(), write.records() - 1))
                 : null;
-        if (copy != null) {
-            await(new Appended(
-                    write,
-                    new PartitionProduceResponse()
-                            .setBaseOffset(copy.firstOffset())
-                            .setLogAppendTimeMs(copy.timestampMs())));
-        }
-        return copy != null;
+    }
+
+    void acceptDuplicate(PendingWrite write, ProducerEntry.Batch copy) {
+        await(new Appended(
+                write,
+                new PartitionProduceResponse()
+                        .setBaseOffset(copy.firstOffset())
+                        .setLogAppendTimeMs(copy.timestampMs())));
     }
 
     long highWatermark() {

@@ -1,6 +1,8 @@
 package io.kagami.mirror.forward;
 
+import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.forward.PartitionForward.Route;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.source.WriteAccess;
@@ -27,6 +29,7 @@ final class ProducerQueue {
 
     private final PartitionForward partition;
     private final ForwardContext context;
+    private final RetryCheck retries;
     private final SequenceGate gate = new SequenceGate();
     private final Deque<PendingWrite> waiting = new ArrayDeque<>();
 
@@ -48,6 +51,7 @@ final class ProducerQueue {
     ProducerQueue(PartitionForward partition, ForwardContext context) {
         this.partition = partition;
         this.context = context;
+        this.retries = new RetryCheck(context.mirror(), partition.id(), this::advance);
     }
 
     PartitionForward partition() {
@@ -81,25 +85,54 @@ final class ProducerQueue {
                 connection.close();
             }
         } else if (route == Route.LOCAL) {
-            while (!waiting.isEmpty()) {
-                waiting.remove().client().result().complete(Optional.empty());
-            }
+            passToLog();
         } else if (route == Route.FAIL) {
             refuseWaiting("the source is unavailable, or the mirror is behind");
         } else if (!waiting.isEmpty() && context.nowMs() >= waiting.peek().deadlineMs()) {
             refuseWaiting("it could not be sent in time");
         } else if (route == Route.SOURCE) {
-            while (!waiting.isEmpty() && partition.acceptDuplicate(waiting.peek())) {
-                waiting.remove();
-                disputedAtMs = null;
-            }
-            if (!waiting.isEmpty()) {
-                offerTo(context.writerFor(partition.id()));
-            }
+            offerTo(skipDuplicates() ? context.writerFor(partition.id()) : null);
         }
         if (waiting.isEmpty()) {
             offerTo(null);
         }
+    }
+
+    /** Returns whether the next write must go to the source. */
+    private boolean skipDuplicates() {
+        while (!waiting.isEmpty()) {
+            ProducerEntry.Batch copy = partition.withSameSequences(waiting.peek());
+            Verdict verdict = copy == null ? Verdict.OTHER : retries.judge(waiting.peek(), copy);
+            if (verdict != Verdict.SAME) {
+                return verdict != null;
+            }
+            partition.acceptDuplicate(waiting.remove(), copy);
+            disputedAtMs = null;
+        }
+        return false;
+    }
+
+    /** The log compares only sequences, as Kafka does. */
+    private void passToLog() {
+        while (!waiting.isEmpty()) {
+            ProducerEntry.Batch copy = partition.withSameSequences(waiting.peek());
+            Verdict verdict = copy == null ? Verdict.UNKNOWN : retries.judge(waiting.peek(), copy);
+            if (verdict == null) {
+                return;
+            } else if (verdict == Verdict.OTHER) {
+                failCollision(waiting.remove());
+            } else {
+                waiting.remove().client().result().complete(Optional.empty());
+            }
+        }
+    }
+
+    /** The client then takes a new epoch or producer ID, or reports the failure. */
+    private void failCollision(PendingWrite write) {
+        fail(
+                write,
+                Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+                "other records were written with the same producer ID and sequence");
     }
 
     private void offerTo(SourceWriter writer) {
@@ -128,7 +161,12 @@ final class ProducerQueue {
     void onResponse(PendingWrite write, PartitionProduceResponse response) {
         connection = null;
         Errors error = Errors.forCode(response.errorCode());
-        if (error == Errors.NONE && response.baseOffset() < committedBefore) {
+        if (error == Errors.NONE && retries.wasJudged(write, response.baseOffset(), Verdict.OTHER)) {
+            partition.onRejected(write, null);
+            failCollision(write);
+        } else if (error == Errors.NONE
+                && response.baseOffset() < committedBefore
+                && !retries.wasJudged(write, response.baseOffset(), Verdict.UNKNOWN)) {
             // The retry finds a duplicate in this cluster's log. Otherwise the source was truncated, and the offset has
             // another record here.
             onUnknownOutcome(write, "the source has returned an offset that was mirrored before");
@@ -146,6 +184,9 @@ final class ProducerQueue {
         } else if (isTransient(error)) {
             onUnknownOutcome(write, "the source responded with " + error.name());
         } else {
+            if (error == Errors.UNKNOWN_PRODUCER_ID) {
+                retries.onUnknownProducer(committedBefore);
+            }
             partition.onRejected(write, null);
             onFailed(write);
             write.client().result().complete(Optional.of(response));

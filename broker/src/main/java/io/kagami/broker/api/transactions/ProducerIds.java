@@ -1,9 +1,13 @@
 package io.kagami.broker.api.transactions;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
+import io.kagami.log.core.ProducerIdRange;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,11 +54,23 @@ public final class ProducerIds {
 
     private boolean free() {
         next = Math.max(next, cluster.image().producerIdsPassed());
-        return next < end;
+        return next < end && next >= firstId();
+    }
+
+    /** A node of an earlier release would report forwarded producers with higher IDs as direct writers. */
+    private long firstId() {
+        ClusterImage image = cluster.image();
+        return image.brokers().hasFormat8()
+                ? ProducerIdRange.of(image.clusterId()).first()
+                : 0;
     }
 
     private void ask() {
-        cluster.allocateProducerIds(BLOCK).whenComplete((first, failure) -> {
+        long firstId = firstId();
+        CompletionStage<?> raised = cluster.image().nextProducerId() < firstId
+                ? cluster.propose(new ProducerIdsRaised(firstId))
+                : CompletableFuture.completedFuture(null);
+        raised.thenCompose(done -> cluster.allocateProducerIds(BLOCK)).whenComplete((first, failure) -> {
             if (failure == null) {
                 grant(first);
             } else {

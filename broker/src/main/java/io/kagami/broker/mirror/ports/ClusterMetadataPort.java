@@ -27,6 +27,7 @@ import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.LogOptions;
+import io.kagami.log.core.ProducerIdRange;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
@@ -372,7 +373,13 @@ public final class ClusterMetadataPort implements LocalCluster {
 
     @Override
     public CompletionStage<Void> passProducerId(long producerId) {
-        if (producerId < cluster.image().producerIdsPassed()) {
+        ClusterImage now = cluster.image();
+        ProducerIdRange own = ProducerIdRange.of(now.clusterId());
+        // Passing an ID of another Kagami would move this cluster into that one's range.
+        boolean foreign = producerId > own.first()
+                && !own.contains(producerId)
+                && own.contains(Math.max(own.first(), now.nextProducerId()));
+        if (foreign || producerId < now.producerIdsPassed()) {
             return CompletableFuture.completedFuture(null);
         }
         return cluster.propose(new ProducerIdsRaised(producerId + 1)).thenApply(image -> null);

@@ -12,6 +12,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.net.Network;
+import io.kagami.sim.source.Target;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
 import java.util.List;
@@ -118,17 +119,66 @@ class ForwardTest {
         assertRefused(world, Errors.NOT_ENOUGH_REPLICAS, () -> write(world, sequence));
     }
 
+    @Test
+    void producerIdsStayOutOfTheSourcesReachAfterAStop() {
+        ForwardWorld.simulate(world -> {
+            long first = world.newProducer(Producer.Kind.JAVA).id;
+            assertThat(first).isBetween(1L << 48, 1L << 53);
+            long ofAnotherKagami = first + (1L << 40);
+            world.log(0).appendTransactional(ofAnotherKagami);
+            world.mirror.awaitEqual();
+            ok(world.operator.stop(TOPIC));
+            assertThat(world.newProducer(Producer.Kind.JAVA).id).isEqualTo(first + 1);
+        });
+    }
+
+    @Test
+    void onlyTheSameBatchIsADuplicate() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            long timeMs = world.source.env.wallMs();
+            long offset = write(world, 0, timeMs, 1);
+            assertThat(write(world, 0, timeMs, 1)).isEqualTo(offset);
+            assertRefused(world, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, () -> write(world, 0, timeMs, 2));
+            assertRefused(world, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, () -> write(world, 0, timeMs + 1, 1));
+
+            world.log(0).trim(offset + 1);
+            world.mirror.awaitEqual();
+            assertThat(write(world, 0, timeMs, 1))
+                    .as("the source recognizes a deleted batch")
+                    .isEqualTo(offset);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aProducerThatTheSourceHasForgottenMayRestartAtSequenceZero(boolean failOver) {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            long nowMs = world.source.env.wallMs();
+            long expiredMs = nowMs - 2 * Target.PRODUCER_EXPIRATION_MS;
+            write(world, 0, expiredMs, 1);
+            long last = write(world, 1, expiredMs, 2);
+            world.target.expiryChecks = 1;
+            assertThat(write(world, 0, nowMs, 3)).isEqualTo(last + 1);
+            if (failOver) {
+                ok(world.operator.stop(TOPIC));
+            }
+            assertThat(write(world, 1, nowMs, 4)).isGreaterThan(last + 1);
+        });
+    }
+
     /** One attempt of an idempotent producer. Returns the offset. */
     private static long write(ForwardWorld world, int sequence) {
+        return write(world, sequence, world.source.env.wallMs(), 0);
+    }
+
+    private static long write(ForwardWorld world, int sequence, long timeMs, int value) {
         return world.applications.records.produce(
                 new TopicPartition(TOPIC, 0),
                 null,
                 MemoryRecords.withIdempotentRecords(
-                        Compression.NONE,
-                        7,
-                        (short) 0,
-                        sequence,
-                        new SimpleRecord(world.source.env.wallMs(), new byte[1])));
+                        Compression.NONE, 7, (short) 0, sequence, new SimpleRecord(timeMs, new byte[] {(byte) value})));
     }
 
     @Test
