@@ -433,6 +433,10 @@ public enum StatusCode {
     ALREADY_PUSHED("the topic is already pushed"),
     PUSH_CONFIGS_KEPT(
             "the target keeps the push's configs, such as unlimited retention; a later push and its end restore them"),
+    PUSH_CONFIGS_CHANGED("somebody else has set {configs} on the target during the push, and that stays"),
+    TARGET_ALLOWS_MORE("ACLs are not pushed, and the target allows what this cluster denies: {differences}"),
+    TARGET_ALLOWS_LESS(
+            "ACLs are not pushed, and the target denies what this cluster allows, so change it before the applications move: {differences}"),
     PUSH_PENDING("the change is recorded, but the target's configs are not set yet: {reason}"),
 
     // Refusals of a push
@@ -454,8 +458,14 @@ public enum StatusCode {
     PUSH_HISTORY_MISSING(
             "the target has deleted records that this cluster retains, in partition {partitions}; if they are obsolete, delete them here too",
             Remedy.RECREATE_TARGET),
+    PUSH_TOPIC_TAKEN(
+            "another client has created the target's topic before the push could; stop the clients that use it, delete it,"
+                    + " and create it with {replicas} replicas and the configs ({configs}) before you repeat the push"),
+    PUSH_EXCEEDS_RETENTION(
+            "with the markers for its holes, partition {partition} takes {bytes} bytes on the target, so retention.bytes={limit} would delete records;"
+                    + " raise it on this cluster, export the topic instead, or add --accept-config"),
     PUSH_MORE_PARTITIONS(
-            "the topic has {target} partitions on the target and {partitions} on this cluster; add the missing ones on this cluster first"),
+            "the topic has {target} partitions on the target and {partitions} on this cluster; end a running push with --off, and add the missing ones on this cluster"),
     PUSH_START_TOO_HIGH(
             "partition {partition} starts {offsets} offsets above the target's end, and a push fills at most {limit}",
             Remedy.EXPORT),
@@ -501,6 +511,8 @@ public enum StatusCode {
             "the offsets of the groups {groups} are not committed on the target, because the mirror's filters exclude them"),
     HANDOVER_DELETES(
             "the target's {configs} would delete records that this cluster keeps, on both clusters; remove that from topic.properties.exclude, or set the target's original value on this cluster"),
+    HANDOVER_SHORTENS_RETENTION("this cluster's {configs} would delete records that the target has kept so far;"
+            + " set the target's original value on this cluster, or add --accept-config"),
     HANDOVER_CANCELLED("the topic was not handed over, and is writable on this cluster<: {reason}>"),
     HANDOVER_OFFSETS_DIFFER("the groups {groups} have other offsets on the target than on this cluster"),
     STOP_OF_COPY_BACK(
@@ -529,7 +541,8 @@ public enum StatusCode {
     FORWARD_SWITCHING("a drain or a failover is switching the topic, so forwarding was not changed"),
     STOP_FORECAST("{text}"),
     FORWARD_ENDS("forwarding ends, so its producers on this cluster keep running and no longer write to the source"),
-    DRAIN_CANCELLED("a pause has cancelled the drain; forwarded topics are not paused, and keep forwarding"),
+    DRAIN_CANCELLED(
+            "a pause or forward --off has cancelled the drain; after a pause, forwarded topics keep forwarding"),
     FORWARD_TRANSACTIONAL(
             "topic {topic} is forwarded to the mirror's source, and transactions cannot be forwarded",
             Remedy.MOVE_AT_DRAIN),
@@ -541,7 +554,14 @@ public enum StatusCode {
     GROUPS_WAITING("the members of these groups wait for partitions: {groups}"),
     OFFSETS_NOT_WRITTEN_BACK(
             "the offsets of these moved groups are not committed on the source, so moving back would repeat records: {groups}"),
-    GROUPS_ON_SOURCE("these groups have members on the source: {groups}", Remedy.MOVE_APPLICATIONS),
+    OFFSETS_CHANGED_ON_SOURCE(
+            "somebody else has changed the offsets of these moved groups on the source, so they continue from those: {groups}"),
+    TOPICS_ON_BOTH_CLUSTERS(
+            "these topics exist on both clusters and are not mirrored, so a moved application lacks the source's records: {topics};"
+                    + " delete them on this cluster and mirror them, or add them to topics.exclude"),
+    GROUPS_ON_SOURCE(
+            "these groups have members on the source, or have just committed there: {groups}",
+            Remedy.MOVE_APPLICATIONS),
     SOURCE_GROUPS_UNKNOWN("the groups with members on the source are not known: {reason}");
 
     private static final Map<String, StatusCode> BY_NAME =
