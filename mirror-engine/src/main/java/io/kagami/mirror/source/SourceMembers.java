@@ -55,6 +55,8 @@ public final class SourceMembers {
         REBALANCING,
         /** The group has members whose subscriptions cannot be read. */
         OPAQUE,
+        /** Its consumers use {@code assign()}, so it never has members. Only {@link #ofAll} tells it from an empty group. */
+        STANDALONE,
         UNKNOWN
     }
 
@@ -80,7 +82,7 @@ public final class SourceMembers {
         }
 
         public boolean exist() {
-            return presence != Presence.EMPTY && presence != Presence.UNKNOWN;
+            return presence != Presence.EMPTY && presence != Presence.STANDALONE && presence != Presence.UNKNOWN;
         }
     }
 
@@ -106,18 +108,22 @@ public final class SourceMembers {
     }
 
     /**
-     * Omits groups that are listed as empty. Fails unless every broker lists its groups.
+     * Omits groups whose members have all left. Fails unless every broker lists its groups.
      *
      * @param expected are requested by name if they are not listed, as happens while their coordinator moves
      */
     public CompletableFuture<Map<String, Members>> ofAll(Predicate<String> selected, Set<String> expected) {
         Set<String> unlisted = new TreeSet<>(expected);
         Set<String> wanted = new TreeSet<>();
+        Set<String> standalone = new TreeSet<>();
         return metadata()
                 .thenCompose(metadata -> flow.each(metadata.nodes().keySet(), REQUESTS_AT_ONCE, node -> list(node)
                         .thenAccept(groups -> {
                             for (ListedGroup group : groups) {
                                 unlisted.remove(group.groupId());
+                                if (group.protocolType().isEmpty() && selected.test(group.groupId())) {
+                                    standalone.add(group.groupId());
+                                }
                                 if (!"Empty".equals(group.groupState())
                                         && SourceGroups.Unsupported.of(group).orElse(null)
                                                 != SourceGroups.Unsupported.SHARE) {
@@ -130,7 +136,13 @@ public final class SourceMembers {
                     wanted.addAll(unlisted);
                     wanted.removeIf(selected.negate());
                     Map<String, Members> all = new TreeMap<>();
-                    return locateAndDescribe(wanted, all::putAll).thenApply(done -> all);
+                    return locateAndDescribe(wanted, all::putAll).thenApply(done -> {
+                        standalone.forEach(group -> all.merge(
+                                group,
+                                Members.of(Presence.STANDALONE),
+                                (described, listing) -> described.presence() == Presence.EMPTY ? listing : described));
+                        return all;
+                    });
                 });
     }
 

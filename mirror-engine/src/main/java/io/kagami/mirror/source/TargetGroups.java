@@ -95,7 +95,16 @@ public final class TargetGroups {
                 new OffsetFetchRequestData().setGroupId(group).setRequireStable(true);
         TargetLogs.byTopic(partitions).forEach((topic, numbers) -> request.topics()
                 .add(new OffsetFetchRequestTopic().setName(topic).setPartitionIndexes(numbers)));
-        return send(group, request, FETCH_VERSION_MAX, OffsetFetchResponseData.class)
+        return fetch(request);
+    }
+
+    /** For all topics, and without waiting for open transactions, which Kafka before 2.5 cannot do. */
+    public CompletableFuture<Map<At, Long>> offsets(String group) {
+        return fetch(new OffsetFetchRequestData().setGroupId(group).setTopics(null));
+    }
+
+    private CompletableFuture<Map<At, Long>> fetch(OffsetFetchRequestData request) {
+        return send(request.groupId(), request, FETCH_VERSION_MAX, OffsetFetchResponseData.class)
                 .thenApply(response -> {
                     TargetClient.check(ApiKeys.OFFSET_FETCH, response.errorCode(), null);
                     Map<At, Long> offsets = new HashMap<>();

@@ -3,6 +3,7 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.source.SourceCluster;
@@ -39,6 +40,7 @@ final class GroupMoves {
     private final GroupSync sync;
     private final SourceMembers members;
     private final OffsetWriteBack writeBack;
+    private final ForgottenTopics forgotten;
     private final Supplier<List<LocalCluster.TopicDelta>> deltas;
     private final Set<String> forwarded = new HashSet<>();
     private final Set<String> busy = new HashSet<>();
@@ -49,12 +51,14 @@ final class GroupMoves {
     private boolean closed;
     private long refreshAtMs;
 
-    GroupMoves(MirrorContext mirror, SourceCluster source, GroupSync sync) {
+    GroupMoves(
+            MirrorContext mirror, SourceCluster source, GroupSync sync, SyncedGroups synced, PartitionLeaders leaders) {
+        this.forgotten = new ForgottenTopics(mirror, source, leaders);
         this.mirror = mirror;
         this.source = source;
         this.sync = sync;
         this.members = new SourceMembers(new Flow(mirror.executor()), source);
-        this.writeBack = new OffsetWriteBack(mirror, source);
+        this.writeBack = new OffsetWriteBack(mirror, source, synced);
         this.deltas = mirror.cluster().topicDeltas(mirror.name());
     }
 
@@ -75,9 +79,10 @@ final class GroupMoves {
         polling = !closed && !forwarded.isEmpty();
         if (!polling) {
             waiting.clear();
-            writeBack.groups().forEach(writeBack::forget);
+            writeBack.clear();
             return;
         }
+        forgotten.refresh();
         // What is read of these groups may be older than the result of their step.
         Set<String> unfinished = Set.copyOf(busy);
         mirror.onLoop(
@@ -132,12 +137,19 @@ final class GroupMoves {
             }
         });
         if (!ready.isEmpty()) {
-            sync.only(ready, true, inexact -> onSynced(ready, arrivals, inexact));
+            forgotten.checkChangelogs(ready, reasons -> {
+                reasons.forEach(this::keepWaiting);
+                ready.removeAll(reasons.keySet());
+                if (!ready.isEmpty()) {
+                    writeBack.yieldConflicts(
+                            ready, () -> sync.only(ready, true, inexact -> onSynced(ready, arrivals, inexact)));
+                }
+            });
         }
     }
 
     private void watch(String group, Arrival arrival, Members onSource) {
-        if (onSource.exist()) {
+        if (onSource.exist() || writeBack.hasConflict(group)) {
             admit(group, false);
         } else if (onSource.presence() == Presence.EMPTY) {
             writeBack.track(group, arrival.topics());
@@ -152,6 +164,8 @@ final class GroupMoves {
         for (String group : groups) {
             obstacles
                     .of(group, arrivals.get(group).topics())
+                    .or(() -> Optional.of("its offsets from the source cannot be stored")
+                            .filter(reason -> writeBack.hasConflict(group)))
                     .ifPresentOrElse(reason -> keepWaiting(group, reason), () -> synced.add(group));
         }
         // A member may have joined during the sync. The coordinators are looked up again, because a deposed one would
@@ -161,7 +175,7 @@ final class GroupMoves {
                         synced,
                         found -> found.forEach((group, onSource) -> {
                             if (onSource.presence() == Presence.EMPTY) {
-                                writeBack.track(group, arrivals.get(group).topics());
+                                writeBack.onAdmitted(group, arrivals.get(group).topics());
                                 admit(group, true);
                             } else {
                                 keepWaiting(group, reason(onSource));
@@ -195,7 +209,7 @@ final class GroupMoves {
                             .log(
                                     admitted
                                             ? "A group has no members on the source and starts on this cluster"
-                                            : "A group has members on the source and loses its partitions on this cluster");
+                                            : "A group has members or other offsets on the source and loses its partitions on this cluster");
                     waiting.remove(group);
                     busy.remove(group);
                 },
@@ -206,6 +220,10 @@ final class GroupMoves {
         List<Notice> notices = new ArrayList<>();
         notice(StatusCode.GROUPS_WAITING, waiting).ifPresent(notices::add);
         notice(StatusCode.OFFSETS_NOT_WRITTEN_BACK, writeBack.failures()).ifPresent(notices::add);
+        if (!writeBack.overruled().isEmpty()) {
+            notices.add(StatusCode.OFFSETS_CHANGED_ON_SOURCE.of(Texts.named(writeBack.overruled(), Printable::of)));
+        }
+        forgotten.warning().filter(notice -> polling).ifPresent(notices::add);
         return notices;
     }
 

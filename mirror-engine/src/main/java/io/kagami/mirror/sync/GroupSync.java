@@ -374,6 +374,7 @@ final class GroupSync {
             Consumer<Map<String, Standing>> store = standings -> {
                 items.removeIf(item -> !standings.containsKey(item.key().group())
                         || confirmUnchanged(item, standings.get(item.key().group()), requestedAtMs));
+                items.forEach(item -> noteAdvance(item, standings.get(item.key().group())));
                 readStatuses(items, statuses -> {
                     for (Item item : items) {
                         log(item, statuses)
@@ -389,6 +390,14 @@ final class GroupSync {
                 });
             };
             expiry.onGone(toStore.keySet(), () -> readDestination(groups, store));
+        }
+
+        /** An offset that was written back is never ahead of the group's own. */
+        private void noteAdvance(Item item, Standing standing) {
+            SyncedOffset last = isForwarded(item.at().topic()) ? synced.get(item.key()) : null;
+            if (last != null && item.source().offset() > Math.max(last.sourceOffset(), standing.offset(item.at()))) {
+                synced.onAdvanced(item.key());
+            }
         }
 
         /** Such an offset gets its row only after the commit, so that a full coordinator causes no writes in every round. */

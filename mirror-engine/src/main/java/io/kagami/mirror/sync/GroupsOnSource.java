@@ -5,10 +5,16 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceMembers;
 import io.kagami.mirror.source.SourceMembers.Members;
+import io.kagami.mirror.source.SourceMembers.Presence;
+import io.kagami.mirror.source.TargetClient;
+import io.kagami.mirror.source.TargetGroups;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.platform.Tasks;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -16,6 +22,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Tells which synced groups still consume a topic on the source. Callers share a recent read. Used on the mirror's loop only. */
@@ -48,6 +56,7 @@ final class GroupsOnSource {
             startedAtMs = mirror.executor().elapsedMs();
             read = new SourceMembers(new Flow(mirror.executor()), source)
                     .ofAll(selected::matches, withOffsets(topics))
+                    .thenCompose(this::resolveRebalances)
                     .thenApply(groups -> {
                         if (groups.values().stream().allMatch(members -> members.problem() == null)) {
                             timeoutMs = Math.max(
@@ -70,12 +79,39 @@ final class GroupsOnSource {
         return result;
     }
 
+    /** The offsets of a rebalancing group stand for its subscriptions. A group without any may read every topic. */
+    private CompletableFuture<Map<String, Members>> resolveRebalances(Map<String, Members> groups) {
+        TargetGroups onSource = new TargetGroups(new TargetClient(new Flow(mirror.executor()), source));
+        List<String> rebalancing = groups.keySet().stream()
+                .filter(group -> groups.get(group).presence() == Presence.REBALANCING)
+                .toList();
+        return Tasks.all(rebalancing.stream()
+                        .map(group -> onSource.offsets(group).thenAccept(offsets -> {
+                            if (!offsets.isEmpty()) {
+                                groups.put(
+                                        group,
+                                        new Members(
+                                                Presence.SUBSCRIBED,
+                                                offsets.keySet().stream()
+                                                        .map(At::topic)
+                                                        .collect(Collectors.toSet()),
+                                                null));
+                            }
+                        }))
+                        .toList())
+                .thenApply(resolved -> groups);
+    }
+
     private Set<String> withOffsets(Collection<String> topics) {
+        return withOffsets(topics, key -> true);
+    }
+
+    private Set<String> withOffsets(Collection<String> topics, Predicate<SyncedOffsets.Key> which) {
         Set<String> groups = new HashSet<>();
         topics.stream()
                 .flatMap(name -> mirror.cluster().topic(name).stream())
                 .forEach(topic -> synced.forEach(topic.topicId(), (key, last) -> {
-                    if (last.state() != SyncedOffset.State.GONE) {
+                    if (last.state() != SyncedOffset.State.GONE && which.test(key)) {
                         groups.add(key.group());
                     }
                 }));
@@ -86,11 +122,13 @@ final class GroupsOnSource {
         Map<String, List<String>> result = new TreeMap<>();
         for (String topic : topics) {
             Set<String> committed = withOffsets(List.of(topic));
+            Set<String> advancing = withOffsets(List.of(topic), synced::hasJustAdvanced);
             result.put(
                     topic,
                     groups.keySet().stream()
                             .filter(group -> switch (groups.get(group).presence()) {
                                 case EMPTY -> false;
+                                case STANDALONE -> advancing.contains(group);
                                 case SUBSCRIBED -> groups.get(group).topics().contains(topic);
                                 case REBALANCING -> true;
                                 case OPAQUE -> committed.contains(group);

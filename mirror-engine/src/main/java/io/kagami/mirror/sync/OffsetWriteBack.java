@@ -3,15 +3,20 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetGroups;
 import io.kagami.protocol.Printable;
+import java.util.ArrayDeque;
+import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -23,25 +28,48 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Commits the offsets of moved groups on the source too, so that they can move back. The source refuses that while a group has members. Used on the mirror's loop only. */
+/** Commits the offsets of moved groups on the source too, so that they can move back. The source refuses that while a group has members.
+ * It replaces only an offset that the group has taken over or that it has written itself. Used on the mirror's loop only. */
 final class OffsetWriteBack {
     private static final Logger LOG = LoggerFactory.getLogger(OffsetWriteBack.class);
     /** The source logs every denial. */
     private static final long DENIED_RETRY_MS = 30_000;
 
+    private static final int EXPECTED_MAX = 8;
+    private static final int REPORTED_MAX = 100;
+
     private static final class Moved {
         private final Set<String> topics = new TreeSet<>();
         private final Map<At, Committed> written = new HashMap<>();
+        /** What the source had at the admission or at the last read, and the commits since then, whose outcome may be unknown. */
+        private final Map<At, Deque<Long>> expected = new HashMap<>();
+
         private long retryAtMs;
+
+        void expect(At at, long offset) {
+            Deque<Long> offsets = expected.computeIfAbsent(at, any -> new ArrayDeque<>());
+            offsets.remove(offset);
+            offsets.add(offset);
+            if (offsets.size() > EXPECTED_MAX) {
+                offsets.remove();
+            }
+        }
     }
 
     private final MirrorContext mirror;
     private final Flow flow;
+    private final SyncedGroups synced;
     private final TargetGroups onSource;
     private final Map<String, Moved> groups = new HashMap<>();
     private final Map<String, String> failures = new TreeMap<>();
 
-    OffsetWriteBack(MirrorContext mirror, SourceCluster source) {
+    /** By group, the offsets that somebody else has committed on the source, until the sync knows that they win. */
+    private final Map<String, Map<SyncedOffsets.Key, SyncedOffset>> conflicts = new HashMap<>();
+
+    private final Set<String> overruled = new TreeSet<>();
+
+    OffsetWriteBack(MirrorContext mirror, SourceCluster source, SyncedGroups synced) {
+        this.synced = synced;
         this.mirror = mirror;
         this.flow = new Flow(mirror.executor());
         this.onSource = new TargetGroups(new TargetClient(flow, source));
@@ -60,6 +88,41 @@ final class OffsetWriteBack {
         groups.computeIfAbsent(group, any -> new Moved()).topics.addAll(topics);
     }
 
+    /** The group starts at the offsets that were just synced. */
+    void onAdmitted(String group, Set<String> topics) {
+        forget(group);
+        track(group, topics);
+        Moved moved = groups.get(group);
+        partitions(moved).forEach(at -> Optional.ofNullable(synced.get(key(group, at)))
+                .ifPresent(last -> moved.expect(at, last.sourceOffset())));
+    }
+
+    boolean hasConflict(String group) {
+        return conflicts.containsKey(group);
+    }
+
+    /** The groups that have had a conflict. */
+    Set<String> overruled() {
+        return overruled;
+    }
+
+    /** Makes the next sync apply the source's offsets, also lower ones. The groups must have given up their partitions. */
+    void yieldConflicts(Set<String> idle, Runnable done) {
+        Map<SyncedOffsets.Key, SyncedOffset> pending = new HashMap<>();
+        idle.forEach(group -> pending.putAll(conflicts.getOrDefault(group, Map.of())));
+        Set<String> stored = new HashSet<>(idle);
+        synced.store(pending, failure -> stored.clear(), () -> {
+            conflicts.keySet().removeAll(stored);
+            done.run();
+        });
+    }
+
+    void clear() {
+        groups().forEach(this::forget);
+        conflicts.clear();
+        overruled.clear();
+    }
+
     void forget(String group) {
         groups.remove(group);
         failures.remove(group);
@@ -69,23 +132,19 @@ final class OffsetWriteBack {
     void finish(String group, Runnable done) {
         write(group, () -> {
             forget(group);
-            done.run();
+            yieldConflicts(Set.of(group), done);
         });
     }
 
     void write(String group, Runnable done) {
         Moved moved = groups.get(group);
-        if (moved == null || mirror.executor().elapsedMs() < moved.retryAtMs) {
+        if (moved == null || hasConflict(group) || mirror.executor().elapsedMs() < moved.retryAtMs) {
             done.run();
             return;
         }
-        List<At> partitions = moved.topics.stream()
-                .flatMap(name -> forwarded(name).stream())
-                .flatMap(topic -> mirror.partitionsOf(topic).stream())
-                .map(id -> new At(id.topic(), id.partition()))
-                .toList();
+
         mirror.onLoop(
-                flow.on(mirror.groups().standing(group, partitions))
+                flow.on(mirror.groups().standing(group, partitions(moved)))
                         .thenCompose(standing -> commit(group, moved, standing.offsets())),
                 written -> {
                     failures.remove(group);
@@ -95,6 +154,19 @@ final class OffsetWriteBack {
                     onFailure(group, moved, failure);
                     done.run();
                 });
+    }
+
+    private List<At> partitions(Moved moved) {
+        return moved.topics.stream()
+                .flatMap(name -> forwarded(name).stream())
+                .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                .map(id -> new At(id.topic(), id.partition()))
+                .toList();
+    }
+
+    private SyncedOffsets.Key key(String group, At at) {
+        return new SyncedOffsets.Key(
+                group, mirror.cluster().topic(at.topic()).orElseThrow().topicId(), at.partition());
     }
 
     private Optional<LocalTopic> forwarded(String name) {
@@ -111,7 +183,48 @@ final class OffsetWriteBack {
                         || forwarded(at.topic()).isEmpty());
         return changed.isEmpty()
                 ? CompletableFuture.completedFuture(null)
-                : onSource.commit(group, changed).thenRun(() -> moved.written.putAll(changed));
+                : onSource.offsets(group).thenCompose(current -> replace(group, moved, changed, current));
+    }
+
+    private CompletableFuture<Void> replace(
+            String group, Moved moved, Map<At, Committed> changed, Map<At, Long> current) {
+        Map<SyncedOffsets.Key, SyncedOffset> foreign = new HashMap<>();
+        changed.forEach((at, own) -> {
+            if (current.containsKey(at) && !mayReplace(group, moved, at, current.get(at), own.offset())) {
+                foreign.put(key(group, at), new SyncedOffset(current.get(at), SyncedOffset.State.PENDING));
+            }
+        });
+        if (!foreign.isEmpty()) {
+            conflicts.put(group, foreign);
+            if (overruled.size() < REPORTED_MAX) {
+                overruled.add(group);
+            }
+            LOG.atWarn()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("group", Printable.logValue(group))
+                    .log("The offsets of a moved group have changed on the source; the group continues from those");
+            return CompletableFuture.completedFuture(null);
+        }
+        changed.forEach((at, own) -> {
+            moved.expect(at, current.getOrDefault(at, -1L));
+            moved.expect(at, own.offset());
+        });
+        return onSource.commit(group, changed).thenRun(() -> {
+            moved.written.putAll(changed);
+            changed.forEach((at, own) -> {
+                moved.expected.get(at).remove(current.getOrDefault(at, -1L));
+                moved.expect(at, own.offset());
+            });
+        });
+    }
+
+    /** A new coordinator does not know its predecessor's commits. They lie between the last synced offset and the group's own. */
+    private boolean mayReplace(String group, Moved moved, At at, long onSource, long own) {
+        if (onSource == own || moved.expected.containsKey(at)) {
+            return onSource == own || moved.expected.get(at).contains(onSource);
+        }
+        SyncedOffset last = synced.get(key(group, at));
+        return onSource < own && (last == null || last.sourceOffset() <= onSource);
     }
 
     private void onFailure(String group, Moved moved, Throwable failure) {

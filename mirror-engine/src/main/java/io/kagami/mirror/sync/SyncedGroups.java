@@ -25,11 +25,17 @@ final class SyncedGroups {
     /** Each stored offset repeats its group ID. */
     private static final int GROUP_BYTES_PER_WRITE = 1 << 20;
 
+    /** As long as a drain waits for a direct writer. */
+    private static final long READER_QUIET_MS = 30_000;
+
     private static final long NEVER = Long.MIN_VALUE;
 
     private final MirrorContext mirror;
     /** When each offset was last in sync. The times do not survive a restart. */
     private final Map<Uuid, Map<SyncedOffsets.Key, Long>> topics = new HashMap<>();
+
+    /** When each offset of a forwarded topic last advanced on the source, beyond this cluster's. */
+    private final Map<SyncedOffsets.Key, Long> advancedAtMs = new HashMap<>();
 
     SyncedGroups(MirrorContext mirror) {
         this.mirror = mirror;
@@ -49,6 +55,7 @@ final class SyncedGroups {
     /** Drops the topics that have left the mirror. */
     void retain(Set<Uuid> topicIds) {
         topics.keySet().retainAll(topicIds);
+        advancedAtMs.keySet().removeIf(key -> !hasJustAdvanced(key));
     }
 
     /** Null if nothing is stored. */
@@ -139,5 +146,15 @@ final class SyncedGroups {
     long ageMs(SyncedOffsets.Key key) {
         long atMs = topics.getOrDefault(key.topicId(), Map.of()).getOrDefault(key, NEVER);
         return atMs == NEVER ? -1 : mirror.executor().elapsedMs() - atMs;
+    }
+
+    void onAdvanced(SyncedOffsets.Key key) {
+        advancedAtMs.put(key, mirror.executor().elapsedMs());
+    }
+
+    /** Whether a reader without membership may still run. Only the next sync can show its next commit. */
+    boolean hasJustAdvanced(SyncedOffsets.Key key) {
+        Long atMs = advancedAtMs.get(key);
+        return atMs != null && mirror.executor().elapsedMs() - atMs < Syncs.groupsEveryMs(mirror) + READER_QUIET_MS;
     }
 }

@@ -64,7 +64,7 @@ public final class Syncs {
         this.comparison = new GroupComparison(mirror, leaders, synced);
         this.receiptOffsets = new ReceiptOffsets(comparison::compare, mirror.executor()::post);
         this.onSource = new GroupsOnSource(mirror, source, synced);
-        this.moves = new GroupMoves(mirror, source, groupSync);
+        this.moves = new GroupMoves(mirror, source, groupSync, synced, leaders);
         this.clamp = new OffsetClamp(mirror, leaders, synced);
         this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
         this.failoverChanges = new FailoverChanges(mirror, leaders, synced, configSync, groupSync, groups);
@@ -159,7 +159,7 @@ public final class Syncs {
         clamp.clamp(logs, done);
     }
 
-    private static long groupsEveryMs(MirrorContext mirror) {
+    static long groupsEveryMs(MirrorContext mirror) {
         int own = mirror.config().syncs().groupsEveryMs();
         return own > 0 ? own : mirror.options().refreshIntervalMs();
     }

@@ -18,6 +18,8 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Each test starts with 30 records in a forwarded topic, a member on the source that has not committed, and one that waits on the destination. */
 class GroupMoveTest {
@@ -222,6 +224,97 @@ class GroupMoveTest {
                         .anyMatch(note -> note.is(StatusCode.SOURCE_GROUPS_UNKNOWN));
                 assertThat(world.nowMs() - beganMs).isLessThan(2_000);
             }
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"25, true", "25, false", "3, false", "9, false"})
+    void anOffsetThatSomebodyElseHasCommittedOnTheSourceWins(long foreign, boolean duringOutage) {
+        simulate(2, 1, () -> {
+            leaveSource(7);
+            assertStartsAt(7);
+            member.commit(12);
+            member.run(MOVE_MS);
+            if (duringOutage) {
+                world.kill(world.world.node(1), false);
+            }
+            leaveSource(foreign);
+            if (duringOutage) {
+                world.restartAll();
+            } else {
+                member.commit(14);
+            }
+            member.mayStartAt = foreign;
+            member.run(15_000);
+            assertThat(onSource()).isEqualTo(foreign);
+            assertThat(world.committed(GROUP, TOPIC, 0)).isEqualTo(foreign);
+            assertThat(member.consumes()).isTrue();
+            assertWarns(StatusCode.OFFSETS_CHANGED_ON_SOURCE);
+        });
+    }
+
+    @Test
+    void aMovedGroupMayRewindItself() {
+        simulate(1, 1, () -> {
+            leaveSource(7);
+            assertStartsAt(7);
+            member.commit(2);
+            member.run(MOVE_MS);
+            assertThat(onSource()).isEqualTo(2);
+        });
+    }
+
+    @Test
+    void aGroupWaitsUntilItsChangelogIsMirroredAndHasCaughtUp() {
+        simulate(1, 1, () -> {
+            String changelog = GROUP + "-counts-changelog";
+            ok(world.operator.alter("topics.include", TOPIC));
+            world.source.create(changelog, 1);
+            leaveSource(7);
+            member.run(10_000);
+            assertWarns(StatusCode.GROUPS_WAITING);
+
+            source.active.add(GROUP);
+            ok(world.operator.start(changelog));
+            ok(world.operator.pause(changelog));
+            member.run(MOVE_MS);
+            world.source.produce(world.source.log(changelog, 0));
+            leaveSource(9);
+            member.run(10_000);
+            assertWarns(StatusCode.GROUPS_WAITING);
+            ok(world.operator.resume(changelog));
+            assertStartsAt(9);
+        });
+    }
+
+    @Test
+    void aTopicThatIsCreatedOnBothClustersIsNamed() {
+        simulate(1, 1, () -> {
+            leaveSource(7);
+            assertStartsAt(7);
+            ok(world.operator.alter("topics.include", TOPIC));
+            world.source.create("forgotten", 1);
+            world.applications.admin.createTopic("forgotten", 1, 1, Map.of());
+            member.run(MOVE_MS);
+            assertWarns(StatusCode.TOPICS_ON_BOTH_CLUSTERS);
+        });
+    }
+
+    @Test
+    void aDrainWaitsForAReaderWithoutMembershipButNotForAnUnrelatedRebalance() {
+        simulate(2, 1, () -> {
+            leaveSource(7);
+            source.commit("unrelated", "logs", 0, 1, -1);
+            source.active.add("unrelated");
+            source.standalone.add("reader");
+            for (int offset = 0; offset < 15; offset++) {
+                source.commit("reader", TOPIC, 0, offset, -1);
+                world.run(10_000);
+            }
+            assertThat(world.operator.describe().forwards().get(0).sourceGroups())
+                    .containsExactly("reader");
+            assertThat(Operator.errorOf(world.operator.drain(TOPIC, 10_000))).isNotZero();
+            ok(world.operator.drain(TOPIC, 180_000));
         });
     }
 }

@@ -50,6 +50,8 @@ public final class SourceGroups {
     /** Groups with a member, which refuse the commits of others. */
     public final Set<String> active = new TreeSet<>();
 
+    /** Groups whose consumers use {@code assign()}. */
+    public final Set<String> standalone = new TreeSet<>();
     /** Config overrides by group. */
     public final Map<String, Map<String, String>> configs = new TreeMap<>();
 
@@ -110,7 +112,10 @@ public final class SourceGroups {
                 body.groups()
                         .add(new ListedGroup()
                                 .setGroupId(group)
-                                .setProtocolType(streamsGroups.contains(group) ? "streams" : "consumer"));
+                                .setProtocolType(
+                                        streamsGroups.contains(group)
+                                                ? "streams"
+                                                : standalone.contains(group) ? "" : "consumer"));
             }
         }
         shareGroups.stream().filter(group -> coordinator(group) == node).forEach(group -> body.groups()
