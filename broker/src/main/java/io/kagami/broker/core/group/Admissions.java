@@ -27,7 +27,7 @@ final class Admissions {
         List<String> affected = new ArrayList<>();
         for (Subscribers group : groups) {
             Set<String> before = mirrorsOf(group);
-            Set<String> after = next.mirrorsOf(group.groupId(), group::topics);
+            Set<String> after = next.mirrorsOf(group);
             if (!before.equals(after)) {
                 affected.add(group.groupId());
                 after.stream()
@@ -41,7 +41,7 @@ final class Admissions {
     }
 
     Set<String> mirrorsOf(Subscribers group) {
-        return forwarded.mirrorsOf(group.groupId(), group::topics);
+        return forwarded.mirrorsOf(group);
     }
 
     boolean mustWait(Subscribers group) {

@@ -439,6 +439,11 @@ final class ClassicGroup implements Subscribers {
     }
 
     @Override
+    public boolean isOpaque() {
+        return !members.isEmpty() && !CONSUMER_TYPE.equals(protocolType);
+    }
+
+    @Override
     public boolean isIdle() {
         return !isRunning();
     }

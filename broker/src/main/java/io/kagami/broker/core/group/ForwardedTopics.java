@@ -9,7 +9,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
@@ -48,15 +47,16 @@ public record ForwardedTopics(Map<String, String> mirrors, Map<String, Predicate
         return topic != null && topic.forwarding().isOn() && (topic.mirrored() || topic.stopping());
     }
 
-    /** The mirrors that must admit a group with this subscription. */
-    Set<String> mirrorsOf(String groupId, Supplier<? extends Set<String>> topics) {
+    /** The mirrors that must admit the group. */
+    Set<String> mirrorsOf(Subscribers group) {
         return mirrors.isEmpty()
                 ? Set.of()
-                : topics.get().stream()
-                        .map(mirrors::get)
+                : (group.isOpaque()
+                                ? synced.keySet().stream()
+                                : group.topics().stream().map(mirrors::get))
                         .filter(Objects::nonNull)
                         .distinct()
-                        .filter(mirror -> synced.get(mirror).test(groupId))
+                        .filter(mirror -> synced.get(mirror).test(group.groupId()))
                         .collect(Collectors.toSet());
     }
 }

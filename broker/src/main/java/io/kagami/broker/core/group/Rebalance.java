@@ -206,7 +206,7 @@ final class Rebalance {
     /** The leader's assignments: appended, and the waiting members answered once that is safe. */
     void assign(ClassicGroup group, Map<String, byte[]> proposed, Outcome.Builder out) {
         group.withheld = admissions.mustWait(group);
-        if (group.withheld && STREAMS.equals(group.protocol())) {
+        if (group.withheld && (group.isOpaque() || STREAMS.equals(group.protocol()))) {
             deadlines.set(admission(group.groupId()), out.nowMs + (group.isRunning() ? 0 : STREAMS_WAIT_MS));
             return;
         }
@@ -224,7 +224,7 @@ final class Rebalance {
         }
     }
 
-    /** A Streams group waits in SyncGroup. Its members are removed, which makes them drop their tasks and join again. */
+    /** A group that cannot read a blank assignment waits in SyncGroup. Its members are removed, which makes them drop their tasks and join again. */
     void onAdmissionTimer(ClassicGroup group, Outcome.Builder out) {
         boolean waits = admissions.mustWait(group);
         boolean parked = group.phase() == GroupPhase.COMPLETING_REBALANCE

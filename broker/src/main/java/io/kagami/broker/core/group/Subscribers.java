@@ -14,4 +14,9 @@ interface Subscribers {
 
     /** Whether no member has partitions, or is still giving them up. */
     boolean isIdle();
+
+    /** Whether its members elect a leader or share tasks, as in Kafka Connect. The topics that they use are unknown. */
+    default boolean isOpaque() {
+        return false;
+    }
 }

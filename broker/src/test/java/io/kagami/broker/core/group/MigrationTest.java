@@ -25,6 +25,7 @@ import org.apache.kafka.common.protocol.MessageUtil;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -36,6 +37,7 @@ class MigrationTest {
 
     /** A cooperative consumer of the classic protocol. */
     private final class Classic {
+        String type = "consumer";
         String protocol = "sticky";
         String id = "";
         final String instanceId;
@@ -59,7 +61,7 @@ class MigrationTest {
                     .setGroupId("g")
                     .setMemberId(id)
                     .setGroupInstanceId(instanceId)
-                    .setProtocolType("consumer")
+                    .setProtocolType(type)
                     .setSessionTimeoutMs(10_000)
                     .setRebalanceTimeoutMs(20_000);
             request.protocols()
@@ -107,7 +109,7 @@ class MigrationTest {
                         .setMemberId(id)
                         .setGroupInstanceId(instanceId)
                         .setGenerationId(generation)
-                        .setProtocolType("consumer")
+                        .setProtocolType(type)
                         .setProtocolName(protocol);
                 if (reply.leader().equals(id)) {
                     sync.setAssignments(assign(reply));
@@ -459,11 +461,13 @@ class MigrationTest {
         assertThat(driver.shard.arrivals("n")).isEmpty();
     }
 
-    @Test
-    void aStreamsGroupNeverGetsABlankAssignment() {
+    @ParameterizedTest
+    @CsvSource({"consumer, stream", "connect, sessioned", "sr, v0"})
+    void aGroupWithItsOwnAssignmentFormatNeverGetsABlankOne(String type, String protocol) {
         driver.shard.onForwarding(FORWARDED);
         Classic streams = new Classic(null);
-        streams.protocol = "stream";
+        streams.type = type;
+        streams.protocol = protocol;
         classics.add(streams);
         for (int i = 0; i < 60 || (i < 70 && driver.phase("g") != GroupPhase.COMPLETING_REBALANCE); i++) {
             step();
