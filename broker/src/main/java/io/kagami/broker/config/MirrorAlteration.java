@@ -150,7 +150,8 @@ public final class MirrorAlteration {
     /** A note on the running topics that the exclude list pauses. */
     Optional<String> paused(String mirror, TopicSelector exclude) {
         List<String> topics = cluster.image().topics().values().stream()
-                .filter(topic -> mirror.equals(topic.mirror()) && topic.desired() == Desired.MIRRORING)
+                .filter(topic ->
+                        mirror.equals(topic.mirror()) && topic.desired() == Desired.MIRRORING && !topic.forwarded())
                 .map(TopicImage::name)
                 .filter(topic -> exclude.excludedBy(topic) != null)
                 .sorted()

@@ -65,11 +65,13 @@ final class ExcludedTopics {
                 });
     }
 
-    /** Maps each excluded topic to the matching pattern. */
+    /** Maps each excluded topic to the matching pattern. A forwarded topic keeps running, because its producers depend on the mirror. */
     private Map<String, String> excluded(Desired desired) {
         Map<String, String> excluded = new TreeMap<>();
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-            String rule = topic.desired() == desired ? mirror.config().exclude().excludedBy(topic.name()) : null;
+            String rule = topic.desired() == desired && (desired == Desired.PAUSED || !topic.isForwarded())
+                    ? mirror.config().exclude().excludedBy(topic.name())
+                    : null;
             if (rule != null) {
                 excluded.put(topic.name(), rule);
             }

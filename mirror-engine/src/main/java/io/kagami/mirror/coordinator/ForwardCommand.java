@@ -30,7 +30,8 @@ import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Turns forwarding on or off. Used on the mirror's loop only. */
-record ForwardCommand(MirrorContext mirror, int term, SourceCluster source, PartitionLeaders leaders) {
+record ForwardCommand(
+        MirrorContext mirror, int term, SourceCluster source, PartitionLeaders leaders, StopCommands stops) {
     CompletableFuture<List<TopicResult>> run(List<LocalTopic> topics, Set<Permit> permits) {
         boolean dryRun = permits.contains(Permit.DRY_RUN);
         return permits.contains(Permit.OFF) ? turnOff(topics, dryRun) : turnOn(topics, dryRun);
@@ -52,6 +53,10 @@ record ForwardCommand(MirrorContext mirror, int term, SourceCluster source, Part
                 .filter(LocalTopic::isForwarded)
                 .map(LocalTopic::name)
                 .toList();
+        if (!dryRun) {
+            // Such a drain would no longer wait for the applications on the source.
+            stops.cancelDrains(Set.copyOf(forwarded));
+        }
         return leaders.forwardStatuses(forwarded)
                 .thenCombine(store(dryRun ? List.of() : topics, true), (statuses, stored) -> {
                     Map<String, Long> records = new HashMap<>();

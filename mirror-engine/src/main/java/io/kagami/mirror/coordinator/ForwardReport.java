@@ -1,7 +1,6 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.ForwardStatus;
@@ -40,16 +39,9 @@ record ForwardReport(LocalTopic topic, List<ForwardStatus> partitions, List<Stri
                 notes());
     }
 
-    List<Notice> notes() {
-        return notes(writers());
-    }
-
     /** Empty if forwarding may be closed. */
     List<Notice> obstacles() {
-        Writers writers = writers();
-        // Transactional producers are stopped until the drain ends, so they get the shorter wait.
-        boolean quiet = writers.direct().isEmpty() && writers.directAgoMs() >= Drain.STILL_MS;
-        List<Notice> obstacles = notes(quiet ? Writers.NONE : writers);
+        List<Notice> obstacles = notes();
         List<ForwardStatus> fenced =
                 partitions.stream().filter(ForwardStatus::fenced).toList();
         return obstacles.isEmpty() && !fenced.isEmpty()
@@ -57,7 +49,8 @@ record ForwardReport(LocalTopic topic, List<ForwardStatus> partitions, List<Stri
                 : obstacles;
     }
 
-    private List<Notice> notes(Writers writers) {
+    List<Notice> notes() {
+        Writers writers = writers();
         List<Notice> notes = new ArrayList<>();
         if (!writers.direct().isEmpty()) {
             notes.add(StatusCode.DIRECT_WRITERS

@@ -78,10 +78,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
         this.receipts = new Receipts(mirror, source, leaders, syncs, lags, this::onReceipt);
         this.drainWatch = new DrainWatch(mirror, source, receipts);
-        this.forwards = new ForwardCommand(mirror, term, source, leaders);
+
         this.switchovers =
                 new Switchovers(mirror, term, source, leaders, new ForwardReports(leaders, syncs::groupsOnSource));
         this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts, switchovers);
+        this.forwards = new ForwardCommand(mirror, term, source, leaders, stops);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.pushes = new Pushes(mirror, term, source, peers);

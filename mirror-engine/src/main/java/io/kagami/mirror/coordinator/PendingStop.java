@@ -28,6 +28,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** One stop command until its response: which topics it still covers, and its results so far. Used on the mirror's loop only. */
@@ -205,6 +206,7 @@ final class PendingStop {
             String rule = mirror.config().exclude().excludedBy(name);
             if (local.isEmpty()
                     || !(mirror.name().equals(local.get().mirror())
+                            || isInAnotherMirror(local.get())
                             || source.mirrors().isOwnCopy(name))) {
                 operation.warn("source topic " + name + " is not mirrored: "
                         + (rule != null
@@ -214,6 +216,13 @@ final class PendingStop {
                                         : "it was not started"));
             }
         }
+    }
+
+    /** The topic ID shows that the other mirror has the same source. */
+    private boolean isInAnotherMirror(LocalTopic topic) {
+        return topic.mirror() != null
+                && !Uuid.ZERO_UUID.equals(topic.sourceTopicId())
+                && topic.sourceTopicId().equals(source.topicId(topic.name()));
     }
 
     /** Ends the operation, with a warning for the topics that the source only mirrors. A stop without a drain does not wait for the source. */

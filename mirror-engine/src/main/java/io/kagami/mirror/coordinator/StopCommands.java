@@ -168,9 +168,6 @@ final class StopCommands {
         result.refused()
                 .forEach((topic, reason) ->
                         stop.add(notDrained(topic, StatusCode.NOT_DRAINED.of(seconds, reason), result)));
-        // A transactional producer may only have paused.
-        result.drained().forEach(topic -> result.unmoved(topic)
-                .forEach(note -> stop.operation().warn(note.with(Notice.SUBJECTS, topic))));
         stop.warnOfUnmirrored(result.sourceTopics());
         result.drained()
                 .forEach(topic -> deletedEarlier(topic, result.statuses()).ifPresent(stop::warn));

@@ -6,12 +6,15 @@ import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Forwarding.Stage;
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.fault.AimedFaults;
+import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
+import java.util.Map;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -179,6 +182,53 @@ class SwitchTest {
             world.writeAndFlush();
             producer.start(2_000);
             world.drain();
+        });
+    }
+
+    @Test
+    void aTransactionalProducerBlocksTheDrainForAsLongAsItIsNamed() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.log(0).appendTransactional(900);
+            world.log(0).endTransaction(900, true);
+            assertThat(refusal(world.operator.drain(TOPIC, 20_000))).contains(StatusCode.TRANSACTIONAL_WRITERS);
+            assertThat(ok(world.operator.drain(TOPIC, 30_000)).warnings()).isEmpty();
+        });
+    }
+
+    @Test
+    void turningForwardingOffCancelsTheDrain() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.source.groups.active.add("g");
+            var drain = world.operator.async(() -> world.operator.drain(TOPIC, 60_000));
+            world.mirror.run(15_000);
+            ok(world.operator.forward(TOPIC, Permit.OFF));
+            assertThat(refusal(drain.join())).containsExactly(StatusCode.DRAIN_CANCELLED);
+        });
+    }
+
+    @Test
+    void anExcludedTopicKeepsForwardingUntilItsDrain() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.newProducer(Producer.Kind.JAVA);
+            ok(world.operator.alter("topics.exclude", TOPIC));
+            world.mirror.run(70_000);
+            world.requireOpen();
+            world.drain();
+        });
+    }
+
+    @Test
+    void aDrainDoesNotWarnOfTheTopicsOfAnotherMirror() {
+        ForwardWorld.simulate(world -> {
+            ok(world.operator.alter("topics.include", TOPIC));
+            world.source.create("other", 1);
+            Operator second = new Operator(world.simulated, "n", world.mirror.auditor);
+            ok(second.create(Map.of("bootstrap.servers", world.source.bootstrapServers())));
+            ok(second.start("other"));
+            assertThat(ok(world.operator.drain("all", 30_000)).warnings()).isEmpty();
         });
     }
 }
