@@ -115,6 +115,7 @@ final class LogComparer {
                 log.lastStableOffset(),
                 log.view().compactedTo(),
                 log.view().removals().endOffset(),
+                log.view()::epochAt,
                 from -> Batches.read(log, from, LOCAL_READ_BYTES, ByteBuffer::allocate));
     }
 

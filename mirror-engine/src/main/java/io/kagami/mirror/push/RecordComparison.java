@@ -1,5 +1,6 @@
 package io.kagami.mirror.push;
 
+import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.mirror.core.PushProgress;
 import io.kagami.protocol.records.BatchView;
@@ -8,6 +9,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.LongFunction;
+import java.util.function.LongToIntFunction;
 
 /** Compares what a {@code read_committed} consumer sees in one range of both logs. It blocks on this cluster's disk. Not thread-safe. */
 final class RecordComparison {
@@ -47,6 +50,7 @@ final class RecordComparison {
             long lastStableOffset,
             long compactedOffset,
             long removedOffset,
+            LongToIntFunction epochAt,
             LongFunction<Batches> reads) {}
 
     /**
@@ -75,6 +79,14 @@ final class RecordComparison {
     /** By key, the last record that the target lacks, and that another replica may have compacted. */
     private final Map<ByteBuffer, Long> suspects = new HashMap<>();
 
+    /** By key, the last record that the target has in a gap of the mirrored range, and that may not be the one which was mirrored. */
+    private final Map<ByteBuffer, Stray> strays = new HashMap<>();
+
+    private record Stray(long offset, BatchView batch) {}
+
+    /** Whether the compared range includes the end of what was mirrored. */
+    private boolean reachesStop;
+
     /** On the first record that the target does not have yet; null until it is needed. */
     private LogCursor unpushed;
 
@@ -90,6 +102,7 @@ final class RecordComparison {
     /** Compares from the offset to the end of the target's batches, but not beyond {@code to}. */
     Result run(Batches target, long from, long to) {
         long end = Math.min(to, target.nextOffset());
+        reachesStop = end >= rules.known().origin().commonOffset();
         LogCursor theirs = new LogCursor(offset -> target, from, end);
 
         LogCursor ours =
@@ -113,6 +126,7 @@ final class RecordComparison {
                 ours.next();
             }
         }
+        resolveStrays();
         resolveSuspects();
         return new Result(
                 end,
@@ -126,7 +140,9 @@ final class RecordComparison {
 
     /** The target's batches with records that would be lost with its topic. */
     List<BatchView> onlyOnTarget() {
-        return List.copyOf(onlyOnTarget);
+        return onlyOnTarget.stream()
+                .sorted(Comparator.comparingLong(BatchView::baseOffset))
+                .toList();
     }
 
     /** @param ours null if this cluster has nothing at the offset */
@@ -168,7 +184,42 @@ final class RecordComparison {
             difference = Objects.requireNonNullElse(difference, StatusCode.PUSH_UNVERIFIABLE.of(offset));
         } else if (offset < local.startOffset() && !pushed) {
             onlyOnTarget.add(theirs.batch());
+        } else if (!pushed && mayBeStray(theirs)) {
+            ByteBuffer key = theirs.record().key();
+            strays.put(ByteBuffer.allocate(key.remaining()).put(key).flip(), new Stray(offset, theirs.batch()));
         }
+    }
+
+    /**
+     * The old source may have lost its last records and used their offsets again. Each lookup reads this cluster's log, so it covers only
+     * another leader epoch than the mirrored one, and the last records.
+     */
+    private boolean mayBeStray(LogCursor theirs) {
+        long offset = theirs.offset();
+        return offset < rules.known().origin().commonOffset()
+                && theirs.record().key() != null
+                && (BatchHeader.leaderEpoch(theirs.batch().bytes(), 0)
+                                != local.epochAt().applyAsInt(offset)
+                        || (reachesStop && offset >= local.removedOffset()));
+    }
+
+    /** Compaction explains the gap if a later record has the key. */
+    private void resolveStrays() {
+        long from = strays.values().stream().mapToLong(Stray::offset).min().orElse(Long.MAX_VALUE);
+        for (LogCursor later = new LogCursor(local.reads(), from, local.lastStableOffset());
+                later.offset() < Long.MAX_VALUE && !strays.isEmpty();
+                later.next()) {
+            Stray stray = later.isRecord() ? strays.get(later.record().key()) : null;
+            if (stray != null && stray.offset() < later.offset()) {
+                strays.remove(later.record().key());
+            }
+        }
+        strays.values().forEach(stray -> onlyOnTarget.add(stray.batch()));
+        strays.values().stream()
+                .mapToLong(Stray::offset)
+                .min()
+                .ifPresent(offset ->
+                        differ(offset, "only the target has the record, and no later one on this cluster has its key"));
     }
 
     /** A new leader can still have records where its predecessor has written fillers. */

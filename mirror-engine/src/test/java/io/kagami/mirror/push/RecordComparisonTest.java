@@ -2,6 +2,7 @@ package io.kagami.mirror.push;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.PushProgress;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
@@ -68,7 +69,7 @@ class RecordComparisonTest {
                 null);
         RecordComparison comparison = new RecordComparison(
                 new RecordComparison.Rules(PUSH, shared, true, 0, known, target.length()),
-                new RecordComparison.Local(0, own.length(), -1, 0, from -> log(own, from)));
+                new RecordComparison.Local(0, own.length(), -1, 0, offset -> 0, from -> log(own, from)));
 
         Notice difference = comparison.run(log(target, 0), 0, target.length()).difference();
 
@@ -89,9 +90,35 @@ class RecordComparisonTest {
                 new PushProgress.Origin(0, 0, 0), new PushProgress.Compaction(0, 0, 0), 0, confirmed, 0, 0, null);
         Notice difference = new RecordComparison(
                         new RecordComparison.Rules(PUSH, 0, true, 0, known, target.length()),
-                        new RecordComparison.Local(0, own.length(), own.length(), 0, from -> log(own, from)))
+                        new RecordComparison.Local(
+                                0, own.length(), own.length(), 0, offset -> 0, from -> log(own, from)))
                 .run(log(target, 0), 0, target.length())
                 .difference();
         assertThat(difference).isEqualTo(expected == null ? null : expected.of(1));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        // this cluster, the target, the offset below which tombstones are removed, whether the epochs agree, result
+        "a.b, AB, 0, true,",
+        "a.b, AB, 3, false,",
+        "a.b, AA, 3, true,",
+        "a.b, AA, 0, true, PUSH_DIFFERS",
+        "a.b, AA, 3, false, PUSH_DIFFERS"
+    })
+    void aRecordInAGapOfTheMirroredRangeNeedsASuccessor(
+            String own, String target, long removed, boolean sameEpoch, StatusCode expected) {
+        PushProgress known = new PushProgress(
+                new PushProgress.Origin(2, 2, 0), new PushProgress.Compaction(0, 0, 0), 2, 2, 0, 0, null);
+        Batches batches = log(target, 0);
+        int epoch = BatchHeader.leaderEpoch(batches.all().get(0).view().bytes(), 0) + (sameEpoch ? 0 : 1);
+        RecordComparison comparison = new RecordComparison(
+                new RecordComparison.Rules(PUSH, 2, false, 2, known, 2),
+                new RecordComparison.Local(
+                        0, own.length(), own.length(), removed, offset -> epoch, from -> log(own, from)));
+        Notice difference = comparison.run(batches, 0, 2).difference();
+        assertThat(difference == null ? null : StatusCode.valueOf(difference.code()))
+                .isEqualTo(expected);
+        assertThat(comparison.onlyOnTarget()).hasSize(expected == null ? 0 : 1);
     }
 }
