@@ -67,6 +67,10 @@ public record Acl(
         return permission == AclPermissionType.DENY;
     }
 
+    public boolean isTopicWrite() {
+        return type == AclResource.TOPIC && operation == AclOperation.WRITE;
+    }
+
     public boolean isPrefixed() {
         return pattern == PatternType.PREFIXED;
     }

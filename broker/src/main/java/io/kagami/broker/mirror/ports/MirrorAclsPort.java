@@ -37,8 +37,10 @@ public record MirrorAclsPort(SecurityWriter security, Optional<Authorizer> autho
         NavigableMap<String, DestinationAcls.Topic> topics = new TreeMap<>();
         image.topics().values().stream()
                 .filter(topic -> topic.mirror() != null || !OwnTopics.contains(topic.name()))
-                .forEach(
-                        topic -> topics.put(topic.name(), new DestinationAcls.Topic(topic.mirror(), topic.mirrored())));
+                .forEach(topic -> topics.put(
+                        topic.name(),
+                        new DestinationAcls.Topic(
+                                topic.pushed() ? topic.push().mirror() : topic.mirror(), topic.mirrored())));
         return new DestinationAcls(
                 rules.superUsers(),
                 rules.allowIfNoAcl(),

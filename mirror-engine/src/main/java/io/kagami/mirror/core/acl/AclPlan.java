@@ -49,7 +49,11 @@ public record AclPlan(List<Change> changes, List<Acl> stale, List<String> opened
     public static AclPlan of(SourceAcls listed, DestinationAcls destination, AclScope scope, Evidence evidence) {
         Set<Acl> source = effective(listed, destination);
         Set<Acl> owned = destination.ownedBy(scope.mirror());
-        Predicate<Acl> follows = scope.selected().and(acl -> !namesWritableTopic(acl, destination, scope));
+        // A new ALLOW and the end of a DENY stop no writer.
+        Predicate<Acl> fences =
+                acl -> acl.denies() == source.contains(acl) && coversMovedWriters(acl, destination, scope);
+        Predicate<Acl> follows =
+                scope.selected().and(acl -> !namesWritableTopic(acl, destination, scope) && !fences.test(acl));
         List<Acl> missing = select(source, acl -> !owned.contains(acl));
         List<Acl> added = select(missing, follows.or(scope.selected().and(restrictsAnyOf(select(missing, follows)))));
 
@@ -64,7 +68,9 @@ public record AclPlan(List<Change> changes, List<Acl> stale, List<String> opened
                 boolean own = owner.equals(scope.mirror());
                 boolean inactive = !running.contains(owner);
                 Holding holding = new Holding(owner, acl);
-                if (own ? follows.test(acl) : isRevoked(holding, inactive, destination, scope, evidence)) {
+                if (own
+                        ? follows.test(acl)
+                        : isRevoked(holding, inactive, destination, scope, evidence) && !fences.test(acl)) {
                     released.add(holding);
                 } else if (own || (inactive && destination.isOfSource(owner, scope.sourceClusterId()))) {
                     kept.add(acl);
@@ -137,6 +143,20 @@ public record AclPlan(List<Change> changes, List<Acl> stale, List<String> opened
     private static boolean namesWritableTopic(Acl acl, DestinationAcls destination, AclScope scope) {
         DestinationAcls.Topic topic = namesTopic(acl) ? destination.topics().get(acl.name()) : null;
         return topic != null && !topic.mirrored() && !scope.topics().contains(acl.name());
+    }
+
+    /** Operators take WRITE away on the source after a drain and before a push, while the writers run on the destination. */
+    private static boolean coversMovedWriters(Acl acl, DestinationAcls destination, AclScope scope) {
+        return acl.isTopicWrite()
+                && !namesTopic(acl)
+                && destination.topics().tailMap(acl.isPrefixed() ? acl.name() : "").entrySet().stream()
+                        .takeWhile(topic -> acl.covers(topic.getKey()))
+                        .filter(topic ->
+                                !topic.getValue().mirrored() && !scope.topics().contains(topic.getKey()))
+                        .map(topic -> topic.getValue().mirror())
+                        .anyMatch(mirror -> mirror != null
+                                && (mirror.equals(scope.mirror())
+                                        || destination.isOfSource(mirror, scope.sourceClusterId())));
     }
 
     private static boolean namesTopic(Acl acl) {

@@ -27,7 +27,7 @@ public record DestinationAcls(
     /**
      * A destination topic.
      *
-     * @param mirror null if it belongs to none
+     * @param mirror the one that pushes it, or else the one that it belongs to, or null
      * @param mirrored false if it has failed over, or belongs to no mirror
      */
     public record Topic(String mirror, boolean mirrored) {}
