@@ -5,6 +5,7 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.PrivateApi;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -30,13 +31,20 @@ final class HandoverAction extends OperationAction {
     @Option(names = "--force", description = "Do not wait for group members, and skip groups that cannot be committed.")
     private boolean force;
 
+    @Option(names = "--accept-config", description = "Hand over although the target's retention may delete records.")
+    private boolean acceptConfig;
+
     HandoverAction(Screen screen, Clusters clusters) {
         super(screen, clusters, PrivateApi.HAND_OVER_MIRROR_TOPICS, "Handed over");
     }
 
     @Override
     List<String> options() {
-        return force ? List.of("force") : List.of();
+        List<String> options = new ArrayList<>(force ? List.of("force") : List.of());
+        if (acceptConfig) {
+            options.add("accept-config");
+        }
+        return options;
     }
 
     @Override

@@ -2,6 +2,7 @@ package io.kagami.cli;
 
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.PrivateApi;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -26,6 +27,11 @@ final class PushAction extends OperationAction {
     @Option(names = "--force", description = "With --off: do not wait for the target.")
     private boolean force;
 
+    @Option(
+            names = "--accept-config",
+            description = "Push although the topic would exceed retention.bytes on the target.")
+    private boolean acceptConfig;
+
     PushAction(Screen screen, Clusters clusters) {
         super(screen, clusters, PrivateApi.PUSH_MIRROR_TOPICS, "Started pushing");
     }
@@ -33,6 +39,7 @@ final class PushAction extends OperationAction {
     @Override
     int run() {
         require(!(off && recreate), "--off and --recreate cannot be used together");
+        require(!(off && acceptConfig), "--off and --accept-config cannot be used together");
         require(off || !force, "--force requires --off");
         return super.run();
     }
@@ -42,7 +49,11 @@ final class PushAction extends OperationAction {
         if (off) {
             return force ? List.of("off", "force") : List.of("off");
         }
-        return recreate ? List.of("recreate") : List.of();
+        List<String> options = new ArrayList<>(recreate ? List.of("recreate") : List.of());
+        if (acceptConfig) {
+            options.add("accept-config");
+        }
+        return options;
     }
 
     @Override

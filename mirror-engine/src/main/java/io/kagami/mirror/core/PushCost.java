@@ -46,6 +46,14 @@ public record PushCost(long offsets, long bytes, long leading, long holes, long 
                 : Optional.empty();
     }
 
+    /** Markers count towards {@code retention.bytes}, whereas compacted records do not. */
+    public Optional<Notice> excess(int partition, long retentionBytes) {
+        long size = bytes + Math.round(holes * MARKER_BYTES);
+        return holes > 1 && size > retentionBytes
+                ? Optional.of(StatusCode.PUSH_EXCEEDS_RETENTION.of(partition, size, retentionBytes))
+                : Optional.empty();
+    }
+
     /** The one hole that a stop leaves in each partition is not worth a notice. */
     public List<Notice> notices(int partitions) {
         List<Notice> notices = new ArrayList<>(List.of(StatusCode.PUSH_BACKLOG.of(offsets, rounded(bytes / 1e6))));

@@ -3,8 +3,11 @@ package io.kagami.mirror.core;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -16,18 +19,31 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
     private static final String UNLIMITED = Long.toString(Long.MAX_VALUE);
     private static final String POLICY = "cleanup.policy";
     private static final String MESSAGE_BYTES = "max.message.bytes";
+    /** Format 7 has set these in place of the policy. */
     private static final List<String> COMPACTION_LAGS = List.of("min.compaction.lag.ms", "max.compaction.lag.ms");
+
     private static final int MERGED_BYTES_MAX = 1_000_000;
+    /** Kafka's default request limit. The log may have batches from before {@code max.message.bytes} was lowered. */
+    private static final long PUSH_BYTES_MIN = 100 << 20;
 
     /** With these, the target stores every record as it is sent, and keeps it for the comparison. */
     private static final Map<String, String> FIXED = Map.of(
-            "message.timestamp.type", "CreateTime",
-            "message.timestamp.difference.max.ms", UNLIMITED,
-            "message.timestamp.before.max.ms", UNLIMITED,
-            "message.timestamp.after.max.ms", UNLIMITED,
-            "compression.type", "producer",
-            "retention.ms", "-1",
-            "retention.bytes", "-1");
+            "message.timestamp.type",
+            "CreateTime",
+            "message.timestamp.difference.max.ms",
+            UNLIMITED,
+            "message.timestamp.before.max.ms",
+            UNLIMITED,
+            "message.timestamp.after.max.ms",
+            UNLIMITED,
+            "compression.type",
+            "producer",
+            POLICY,
+            "delete",
+            "retention.ms",
+            "-1",
+            "retention.bytes",
+            "-1");
 
     public TargetConfigs {
         values = Map.copyOf(values);
@@ -35,10 +51,7 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
     }
 
     private static boolean isChangedByPush(String key) {
-        return FIXED.containsKey(key)
-                || COMPACTION_LAGS.contains(key)
-                || key.equals(POLICY)
-                || key.equals(MESSAGE_BYTES);
+        return FIXED.containsKey(key) || COMPACTION_LAGS.contains(key) || key.equals(MESSAGE_BYTES);
     }
 
     /** The part that a push must remember. */
@@ -69,41 +82,98 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
         return (int) Math.min(Math.min(MERGED_BYTES_MAX, segmentBytes / 2), Long.parseLong(local.value(MESSAGE_BYTES)));
     }
 
-    /**
-     * The changes that a push needs.
-     *
-     * @param fills whether a partition is advanced, for which the target must accept null keys and DeleteRecords
-     */
-    public Map<String, String> forPush(DestinationConfigs local, boolean fills) {
+    /** The changes that a push needs. */
+    public Map<String, String> forPush(DestinationConfigs local) {
         Map<String, String> wanted = new TreeMap<>(FIXED);
-        // A batch can grow when it is compressed again.
-        long messageBytes =
-                Math.min(Integer.MAX_VALUE, Math.max(MERGED_BYTES_MAX, 2 * Long.parseLong(local.value(MESSAGE_BYTES))));
+        long messageBytes = Math.max(PUSH_BYTES_MIN, grownBytes(local));
         if (Long.parseLong(values.getOrDefault(MESSAGE_BYTES, UNLIMITED)) < messageBytes) {
             wanted.put(MESSAGE_BYTES, Long.toString(messageBytes));
-        }
-        if (fills || !local.value(POLICY).contains("compact")) {
-            wanted.put(POLICY, "delete");
-        } else if (isCompacted()) {
-            COMPACTION_LAGS.forEach(key -> wanted.put(key, UNLIMITED));
         }
         wanted.entrySet().removeIf(each -> each.getValue().equals(values.getOrDefault(each.getKey(), each.getValue())));
         return wanted;
     }
 
-    /** The changes that end a push: the original configs, except where applications have had other ones on this cluster. */
+    /** A batch can grow when it is compressed again. Format 7 has set this limit. */
+    private static long grownBytes(DestinationConfigs local) {
+        return Math.min(Integer.MAX_VALUE, Math.max(MERGED_BYTES_MAX, 2 * Long.parseLong(local.value(MESSAGE_BYTES))));
+    }
+
+    /** Whether a push of any release may have left these configs. */
+    public boolean areOfPush(DestinationConfigs local) {
+        return forPush(local).keySet().stream()
+                .allMatch(key -> key.equals(MESSAGE_BYTES)
+                        ? Long.parseLong(values.get(key)) >= grownBytes(local)
+                        : key.equals(POLICY) && UNLIMITED.equals(values.get(COMPACTION_LAGS.get(0))));
+    }
+
+    /** The overrides that neither the target had before the push, nor the push or an interrupted handover has set. */
+    public Map<String, String> changedByOthers(TargetConfigs original, DestinationConfigs local) {
+        Map<String, String> changed = overrides();
+        changed.entrySet()
+                .removeIf(each -> each.getValue().equals(original.override(each.getKey()))
+                        || isSetByPush(each.getKey(), each.getValue(), local)
+                        || (isCarriedOver(each.getKey(), local)
+                                && each.getValue().equals(canonical(local.value(each.getKey())))));
+        return changed;
+    }
+
+    private static boolean isSetByPush(String key, String value, DestinationConfigs local) {
+        return key.equals(MESSAGE_BYTES)
+                ? Long.parseLong(value) == PUSH_BYTES_MIN || Long.parseLong(value) == grownBytes(local)
+                : value.equals(COMPACTION_LAGS.contains(key) ? UNLIMITED : FIXED.get(key));
+    }
+
+    /** The changes that end a push without a handover. */
     public Map<String, String> afterPush(TargetConfigs original, DestinationConfigs local) {
+        return restore(original, local, key -> false);
+    }
+
+    /** The changes of a handover: the original configs, except where applications have had other ones on this cluster. */
+    public Map<String, String> afterHandover(TargetConfigs original, DestinationConfigs local) {
+        return restore(original, local, key -> isCarriedOver(key, local));
+    }
+
+    private Map<String, String> restore(
+            TargetConfigs original, DestinationConfigs local, Predicate<String> carriedOver) {
         Map<String, String> changes = new TreeMap<>();
         values.forEach((key, now) -> {
             TargetConfigs before = isChangedByPush(key) ? original : this;
-            String wanted = isCarriedOver(key, local) && !local.value(key).equals(before.values.get(key))
+            String wanted = carriedOver.test(key) && !local.value(key).equals(before.values.get(key))
                     ? local.value(key)
                     : before.override(key);
             if (!Objects.equals(wanted, override(key))) {
                 changes.put(key, wanted);
             }
         });
+        changes.keySet().removeAll(changedByOthers(original, local).keySet());
         return changes;
+    }
+
+    /** Of the original configs: the values of this cluster that a handover carries over, and that delete records which the target has kept. */
+    public Map<String, String> destructiveChanges(DestinationConfigs local) {
+        Map<String, String> destructive = new TreeMap<>();
+        values.forEach((key, before) -> {
+            if (isCarriedOver(key, local)
+                    && (ConfigRules.loss(key, before, local.value(key)) != null
+                            || (key.equals(POLICY)
+                                    && !isCompacted()
+                                    && local.value(key).contains("compact")))) {
+                destructive.put(key, local.value(key));
+            }
+        });
+        return destructive;
+    }
+
+    /** Of the original configs: the size at which markers for compacted records make a handed-over partition lose records. */
+    public OptionalLong sizeLimit(DestinationConfigs local) {
+        UnaryOperator<String> last =
+                key -> isCarriedOver(key, local) ? canonical(local.value(key)) : values.getOrDefault(key, "-1");
+        long bytes = Long.parseLong(last.apply("retention.bytes"));
+        return bytes >= 0
+                        && local.value(POLICY).contains("compact")
+                        && last.apply(POLICY).contains("delete")
+                ? OptionalLong.of(bytes)
+                : OptionalLong.empty();
     }
 
     /** The changes that are not in effect. Kafka describes a value in its canonical form, such as 0.5 for 0.50. */
@@ -113,10 +183,12 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
                 .removeIf(each -> each.getValue() != null
                         && overridden.contains(each.getKey())
                         && (!isChangedByPush(each.getKey())
-                                || each.getValue()
-                                        .replaceAll("\\s|^[+0]+(?=\\d)", "")
-                                        .equals(values.get(each.getKey()))));
+                                || canonical(each.getValue()).equals(values.get(each.getKey()))));
         return lacking;
+    }
+
+    private static String canonical(String value) {
+        return value.replaceAll("\\s|^[+0]+(?=\\d)", "");
     }
 
     private String override(String key) {

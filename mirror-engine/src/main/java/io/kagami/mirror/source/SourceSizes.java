@@ -2,6 +2,7 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import java.util.Collection;
@@ -10,11 +11,13 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Reads the sizes of source topics with DescribeLogDirs, which needs DESCRIBE on the source cluster. Used on the mirror's loop only. */
 public final class SourceSizes {
@@ -40,12 +43,37 @@ public final class SourceSizes {
             List<Integer> brokers,
             Collection<ClusterMetadata.Topic> topics,
             Consumer<Sizes> done) {
-        SourceSizes sizes = new SourceSizes(source);
+        new SourceSizes(source).read(brokers, topics, done);
+    }
+
+    private void read(List<Integer> brokers, Collection<ClusterMetadata.Topic> topics, Consumer<Sizes> done) {
         Windows.run(
                 topics.isEmpty() ? List.of() : brokers,
                 BROKERS_AT_ONCE,
-                (broker, next) -> sizes.request(broker, topics, next),
-                () -> done.accept(sizes.sum(topics)));
+                (broker, next) -> request(broker, topics, next),
+                () -> done.accept(sum(topics)));
+    }
+
+    /** The largest replica of each partition. Fails if a partition was not reported. */
+    public static CompletableFuture<Map<TopicPartition, Long>> ofPartitions(SourceCluster source, String topic) {
+        SourceSizes sizes = new SourceSizes(source);
+        CompletableFuture<Map<TopicPartition, Long>> result = new CompletableFuture<>();
+        source.metadata(
+                List.of(topic),
+                metadata -> sizes.read(
+                        List.copyOf(metadata.nodes().keySet()),
+                        metadata.topics().values(),
+                        sum -> {
+                            if (sum.problem() == null) {
+                                result.complete(sizes.largestReplicas);
+                            } else {
+                                result.completeExceptionally(new Refused(
+                                        Errors.REPLICA_NOT_AVAILABLE.code(),
+                                        "the topic's size is not known: " + sum.problem()));
+                            }
+                        }),
+                result::completeExceptionally);
+        return result;
     }
 
     private void request(int broker, Collection<ClusterMetadata.Topic> topics, Runnable next) {

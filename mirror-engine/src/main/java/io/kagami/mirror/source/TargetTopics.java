@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Halt;
 import io.kagami.mirror.core.TargetConfigs;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -82,16 +83,35 @@ public record TargetTopics(TargetClient client) {
     public record Template(int replicas, TargetConfigs configs) {}
 
     public CompletableFuture<Topic> describe(String name) {
-        MetadataRequestData request = new MetadataRequestData()
-                .setTopics(List.of(new MetadataRequestTopic().setName(name)))
-                .setAllowAutoTopicCreation(false)
-                .setIncludeTopicAuthorizedOperations(true);
+
         return client.metadata(name)
                 // Only a release that a push supports has this API.
                 .thenCompose(verified ->
                         client.sendToAny(new DescribeProducersRequestData(), DescribeProducersResponseData.class))
-                .thenCompose(supported -> client.sendToAny(request, MetadataResponseData.class))
+                .thenCompose(supported -> client.sendToAny(metadataRequest(name), MetadataResponseData.class))
                 .thenApply(response -> topic(name, response));
+    }
+
+    private static MetadataRequestData metadataRequest(String name) {
+        return new MetadataRequestData()
+                .setTopics(List.of(new MetadataRequestTopic().setName(name)))
+                .setAllowAutoTopicCreation(false)
+                .setIncludeTopicAuthorizedOperations(true);
+    }
+
+    /** Whether every broker lacks the topic with this ID. */
+    public CompletableFuture<Boolean> isDeleted(String name, Uuid id) {
+        return describe(name)
+                .thenCompose(first -> first.id().equals(id)
+                        ? completedFuture(false)
+                        : Tasks.all(first.brokers().stream()
+                                        .map(broker ->
+                                                client.send(broker, metadataRequest(name), MetadataResponseData.class))
+                                        .toList())
+                                .thenApply(all -> all.stream()
+                                        .map(response -> topic(name, response))
+                                        .allMatch(found -> found.allows(AclOperation.DESCRIBE)
+                                                && !found.id().equals(id))));
     }
 
     private static Topic topic(String name, MetadataResponseData response) {

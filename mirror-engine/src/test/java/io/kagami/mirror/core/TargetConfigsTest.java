@@ -39,24 +39,24 @@ class TargetConfigsTest {
     }
 
     private static Map<String, String> afterHandover(TargetConfigs before, DestinationConfigs local) {
-        TargetConfigs pushed = altered(before, before.forPush(local, true));
-        return altered(pushed, pushed.afterPush(before.original(), local)).overrides();
+        TargetConfigs pushed = altered(before, before.forPush(local));
+        return altered(pushed, pushed.afterHandover(before.original(), local)).overrides();
     }
 
     @Test
     void aPushSetsOnlyKnownKeysAndAHandoverUndoesThat() {
         Map<String, String> overrides = Map.of("cleanup.policy", "compact", "message.timestamp.type", "LogAppendTime");
 
-        assertThat(target(overrides).forPush(local(overrides), false))
+        assertThat(target(overrides).forPush(local(overrides)))
                 .isEqualTo(Map.of(
                         "retention.ms",
                         "-1",
                         "max.message.bytes",
-                        "1200000",
+                        "104857600",
                         "message.timestamp.type",
                         "CreateTime",
-                        "min.compaction.lag.ms",
-                        Long.toString(Long.MAX_VALUE)));
+                        "cleanup.policy",
+                        "delete"));
         assertThat(afterHandover(target(overrides), local(overrides))).isEqualTo(overrides);
     }
 
@@ -77,5 +77,25 @@ class TargetConfigsTest {
 
         assertThat(configs.lacking(Map.of("cleanup.policy", "compact, delete", "retention.ms", "5")))
                 .containsOnlyKeys("retention.ms");
+    }
+
+    @Test
+    void theConfigsOfAFormat7PushAreRestored() {
+        Map<String, String> overrides = Map.of("cleanup.policy", "compact");
+        TargetConfigs before = target(overrides);
+        TargetConfigs pushed = altered(
+                before,
+                Map.of(
+                        "retention.ms",
+                        "-1",
+                        "max.message.bytes",
+                        "1200000",
+                        "min.compaction.lag.ms",
+                        Long.toString(Long.MAX_VALUE)));
+        assertThat(before.areOfPush(local(overrides))).isFalse();
+        assertThat(pushed.areOfPush(local(overrides))).isTrue();
+        assertThat(altered(pushed, pushed.afterPush(before.original(), local(overrides)))
+                        .overrides())
+                .isEqualTo(overrides);
     }
 }

@@ -41,7 +41,13 @@ public final class PushHandler {
 
     CompletionStage<MirrorResponse> push(MirrorTopicsRequest request, Access access) {
         Set<Permit> permits = MirrorHandler.validate(
-                PrivateApi.PUSH_MIRROR_TOPICS, request, Permit.RECREATE, Permit.OFF, Permit.FORCE, Permit.DRY_RUN);
+                PrivateApi.PUSH_MIRROR_TOPICS,
+                request,
+                Permit.RECREATE,
+                Permit.OFF,
+                Permit.FORCE,
+                Permit.DRY_RUN,
+                Permit.ACCEPT_CONFIG);
         MirrorHandler.require(
                 !permits.contains(permits.contains(Permit.OFF) ? Permit.RECREATE : Permit.FORCE),
                 "The option off excludes recreate, and the option force needs off.");
@@ -49,8 +55,8 @@ public final class PushHandler {
     }
 
     CompletionStage<MirrorResponse> handOver(MirrorTopicsRequest request, Access access) {
-        Set<Permit> permits =
-                MirrorHandler.validate(PrivateApi.HAND_OVER_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
+        Set<Permit> permits = MirrorHandler.validate(
+                PrivateApi.HAND_OVER_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN, Permit.ACCEPT_CONFIG);
         long timeoutMs = MirrorHandler.validTimeout(timeoutMs(request));
         return run(Kind.HANDOVER, request, permits, access, timeoutMs);
     }

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -21,6 +22,7 @@ import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.source.Target;
 import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
@@ -147,6 +149,38 @@ class AclSyncTest {
             world.run(25_000);
             assertThat(synced()).containsExactly(WIDE);
             assertThat(listings).isEqualTo(before);
+        });
+    }
+
+    @Test
+    void fencingWritersOnTheSourceDoesNotStopThemAfterADrain() {
+        simulate(() -> {
+            Acl writer = acl("*", "shop", "*", AclOperation.WRITE, ALLOW);
+            start(writer, WIDE);
+            ok(drain("t0"));
+            onSource(acl("*", "shop", "*", AclOperation.WRITE, DENY));
+            round();
+            assertThat(synced()).containsExactly(writer);
+            assertThat(report().details().differences()).anyMatch(notice -> notice.is(StatusCode.STALE_ACLS));
+        });
+    }
+
+    @Test
+    void aPushAndAHandoverNameTheAclsByWhichTheClustersDiffer() {
+        simulate(() -> {
+            new Target(world.source).allowAll();
+            start(READER);
+            ok(drain("all"));
+            assertThat(ok(world.operator.push("t0", Permit.DRY_RUN)).warnings()).isEmpty();
+            onSource(WIDE);
+            assertThat(ok(world.operator.push("t0", Permit.DRY_RUN)).notices())
+                    .map(notice -> StatusCode.valueOf(notice.code()))
+                    .containsExactly(StatusCode.TARGET_ALLOWS_MORE, StatusCode.TARGET_ALLOWS_LESS);
+            ok(world.operator.push("t0"));
+            onSource();
+            assertThat(ok(world.operator.handOver("t0", 60_000, Permit.DRY_RUN)).notices())
+                    .map(notice -> StatusCode.valueOf(notice.code()))
+                    .containsExactly(StatusCode.TARGET_ALLOWS_LESS);
         });
     }
 

@@ -77,6 +77,7 @@ public final class Target {
                 Map.entry(ApiKeys.DELETE_TOPICS, 6),
                 Map.entry(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 1),
                 Map.entry(ApiKeys.DELETE_RECORDS, 2),
+                Map.entry(ApiKeys.DESCRIBE_LOG_DIRS, 4),
                 Map.entry(ApiKeys.DESCRIBE_GROUPS, 5),
                 Map.entry(ApiKeys.OFFSET_COMMIT, 9)));
     }

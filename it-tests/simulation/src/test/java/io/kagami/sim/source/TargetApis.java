@@ -19,6 +19,7 @@ import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
+import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeProducersResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
@@ -51,6 +52,7 @@ record TargetApis(Source source, Target target, int self) {
             case DELETE_TOPICS -> delete((DeleteTopicsRequestData) request);
             case INCREMENTAL_ALTER_CONFIGS -> alter((IncrementalAlterConfigsRequestData) request);
             case DELETE_RECORDS -> trim((DeleteRecordsRequestData) request);
+            case DESCRIBE_LOG_DIRS -> sizes();
             case DESCRIBE_GROUPS ->
                 source.groups.describe(
                         self, (DescribeGroupsRequestData) request, target.operations(ResourceType.GROUP));
@@ -298,5 +300,20 @@ record TargetApis(Source source, Target target, int self) {
             }
         }
         return body;
+    }
+
+    private ApiMessage sizes() {
+        var directory = new DescribeLogDirsResponseData.DescribeLogDirsResult();
+        source.topics.forEach((name, topic) -> {
+            var row = new DescribeLogDirsResponseData.DescribeLogDirsTopic().setName(name);
+            topic.partitions.forEach(log -> row.partitions()
+                    .add(new DescribeLogDirsResponseData.DescribeLogDirsPartition()
+                            .setPartitionIndex(row.partitions().size())
+                            .setPartitionSize(log.history.tailMap(log.start).values().stream()
+                                    .mapToLong(batch -> batch.bytes().length)
+                                    .sum())));
+            directory.topics().add(row);
+        });
+        return new DescribeLogDirsResponseData().setResults(List.of(directory));
     }
 }

@@ -97,10 +97,7 @@ final class HandoverCommand implements Runnable {
                         .filter(notice -> topic.push().paused()))
                 .or(() -> Optional.ofNullable(mirror.config().exclude().excludedBy(topic.name()))
                         .map(StatusCode.EXCLUDED_BY_RULE::of))
-                .or(() -> PushResults.naming(
-                                StatusCode.HANDOVER_DELETES,
-                                topic.push().target().configs().shorterRetention(peers.localConfigs(topic.name())))
-                        .findAny());
+                .or(new HandoverRetention(peers, operation, topic)::obstacle);
     }
 
     private boolean isStandby(String name) {
@@ -135,17 +132,33 @@ final class HandoverCommand implements Runnable {
                         throw new Halt(denied.get());
                     }
                     denied.ifPresent(operation::warn);
-                });
+                })
+                .thenCompose(checked -> refusals.isEmpty()
+                        ? new TargetAccess(
+                                        peers,
+                                        open.stream().map(PushedTopic::name).toList())
+                                .differences()
+                        : completedFuture(List.<Notice>of()))
+                .thenAccept(found -> found.forEach(operation::warn));
     }
 
     private CompletableFuture<Void> checkConfigs(PushedTopic topic) {
-        return peers.targetOf(topic)
-                .thenCompose(target -> peers.topics().configs(topic.name(), target.controller()))
+        return new HandoverRetention(peers, operation, topic)
+                .checkSizes()
+                .thenCompose(fits -> peers.targetOf(topic))
+                .thenCompose(target -> {
+                    if (target.partitions() > topic.partitions().size()) {
+                        throw new Halt(StatusCode.PUSH_MORE_PARTITIONS.of(
+                                target.partitions(), topic.partitions().size()));
+                    }
+                    return peers.topics().configs(topic.name(), target.controller());
+                })
                 .thenCompose(configs -> {
                     Map<String, String> changes =
-                            configs.afterPush(topic.push().target().configs(), peers.localConfigs(topic.name()));
+                            configs.afterHandover(topic.push().target().configs(), peers.localConfigs(topic.name()));
                     return peers.topics().alter(topic.name(), changes, true).thenRun(() -> {
                         operation.advance(State.CHECKING, 0, notices.size());
+                        notices.get(topic.name()).addAll(peers.foreignConfigs(topic, configs));
                         if (!changes.isEmpty()) {
                             notices.get(topic.name())
                                     .add(StatusCode.HANDOVER_CONFIGS.of(TargetConfigs.describe(changes)));

@@ -228,11 +228,22 @@ final class HandoverRun {
                         PushPeers.TOPICS_AT_ONCE,
                         topic -> !isRunning() || restored.contains(topic.name())
                                 ? completedFuture(null)
-                                : stages.restoreForHandover(topic).thenRun(() -> restored.add(topic.name())))
+                                : restoreConfigs(topic).thenRun(() -> restored.add(topic.name())))
                 .thenCompose(all -> peers.flow()
                         .each(topics, PushPeers.TOPICS_AT_ONCE, topic -> new HandoverEnd(peers, topic)
                                 .checkEnds(false)))
                 .thenCompose(all -> advance(topics, Stage.HANDED_OVER));
+    }
+
+    /** The logs have grown since the command checked them, and a config may have changed. */
+    private CompletableFuture<Void> restoreConfigs(PushedTopic topic) {
+        HandoverRetention retention = new HandoverRetention(peers, operation, topic);
+        return retention.checkSizes().thenCompose(fits -> {
+            retention.obstacle().ifPresent(cause -> {
+                throw new Halt(cause);
+            });
+            return stages.restoreForHandover(topic);
+        });
     }
 
     private CompletableFuture<Void> advance(List<PushedTopic> topics, Stage next) {

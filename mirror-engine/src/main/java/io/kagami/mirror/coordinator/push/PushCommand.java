@@ -53,7 +53,10 @@ final class PushCommand implements Runnable {
                         }))
                 .thenCompose(all -> ends() || !peers.client().cluster().isReachable()
                         ? completedFuture(Optional.<Notice>empty())
-                        : new HandoverGroups(peers, request.topics()).missingAcls())
+                        : new TargetAccess(peers, request.topics())
+                                .differences()
+                                .thenAccept(found -> found.forEach(operation::warn))
+                                .thenCompose(compared -> new HandoverGroups(peers, request.topics()).missingAcls()))
                 .whenComplete((denied, failure) -> {
                     if (failure == null) {
                         denied.ifPresent(operation::warn);

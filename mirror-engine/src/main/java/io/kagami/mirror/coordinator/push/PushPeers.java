@@ -8,6 +8,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.TargetConfigs;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.Leadership;
@@ -64,6 +65,15 @@ record PushPeers(
 
     DestinationConfigs localConfigs(String topic) {
         return mirror.destinationConfigs(mirror.cluster().configs(topic));
+    }
+
+    /** Names what somebody else has set on the target during the push. */
+    List<Notice> foreignConfigs(PushedTopic topic, TargetConfigs current) {
+        Map<String, String> changed =
+                current.changedByOthers(topic.push().target().configs(), localConfigs(topic.name()));
+        return changed.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.PUSH_CONFIGS_CHANGED.of(TargetConfigs.describe(changed)));
     }
 
     CompletableFuture<Void> change(List<LocalPushes.StageChange> changes) {

@@ -52,6 +52,7 @@ final class PushPlan {
     private final LocalTopic local;
     private final Topic target;
     private final boolean mayRecreate;
+    private final boolean acceptsConfigs;
 
     /** The topic's last push, if it had this target topic. */
     private final Optional<Push> earlier;
@@ -64,11 +65,12 @@ final class PushPlan {
     private List<Survey> surveys;
     private boolean recreates;
 
-    private PushPlan(PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate) {
+    private PushPlan(PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate, boolean acceptsConfigs) {
         this.peers = peers;
         this.local = local;
         this.target = target;
         this.mayRecreate = mayRecreate;
+        this.acceptsConfigs = acceptsConfigs;
         this.earlier = peers.mirror()
                 .pushes()
                 .find(local.name())
@@ -76,8 +78,9 @@ final class PushPlan {
                 .filter(push -> push.target().topicId().equals(target.id()));
     }
 
-    static CompletableFuture<PushPlan> of(PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate) {
-        PushPlan plan = new PushPlan(peers, local, target, mayRecreate);
+    static CompletableFuture<PushPlan> of(
+            PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate, boolean acceptsConfigs) {
+        PushPlan plan = new PushPlan(peers, local, target, mayRecreate, acceptsConfigs);
         return plan.inspect()
                 .thenCompose(inspected -> peers.topics().mayWriteMarkers(local.name()))
                 .thenApply(markers -> {
@@ -134,8 +137,7 @@ final class PushPlan {
                 .configs(local.name(), target.controller())
                 .thenCompose(configs -> {
                     // A push that has not restored the configs still knows the real ones.
-                    boolean changed = configs.forPush(peers.localConfigs(local.name()), false)
-                            .isEmpty();
+                    boolean changed = configs.areOfPush(peers.localConfigs(local.name()));
                     template = new Template(
                             target.replicas(),
                             earlier.filter(push -> push.isActive() || changed)
@@ -273,7 +275,14 @@ final class PushPlan {
                     "the topic cannot be recreated with " + target.replicas()
                             + " replicas; start the target's missing brokers");
         }
-        return peers.topics().template(target, local.partitions()).thenCompose(mayCreate -> survey());
+        return peers.topics()
+                .template(
+                        target,
+                        local.partitions()) // Nothing is deleted unless the target accepts the configs that the push
+                // needs.
+                .thenCompose(mayCreate -> peers.topics()
+                        .alter(local.name(), template.configs().forPush(peers.localConfigs(local.name())), true))
+                .thenCompose(valid -> survey());
     }
 
     private void addCosts() {
@@ -288,12 +297,18 @@ final class PushPlan {
                 .flatMap(Optional::stream)
                 .findFirst()
                 .ifPresent(refusals::add);
+        template.configs().sizeLimit(peers.localConfigs(local.name())).ifPresent(limit -> IntStream.range(
+                        0, surveys.size())
+                .mapToObj(number -> surveys.get(number).cost().excess(number, limit))
+                .flatMap(Optional::stream)
+                .findFirst()
+                .ifPresent((acceptsConfigs ? notices : refusals)::add));
         PushCost cost = surveys.stream().map(Survey::cost).reduce(PushCost.NONE, PushCost::plus);
         notices.addAll(cost.notices(local.partitions()));
         if (cost.leading() > 0) {
             needed.add(AclOperation.DELETE);
         }
-        Map<String, String> changes = template.configs().forPush(peers.localConfigs(local.name()), cost.leading() > 0);
+        Map<String, String> changes = template.configs().forPush(peers.localConfigs(local.name()));
         if (!changes.isEmpty()) {
             notices.add(StatusCode.PUSH_CONFIGS.of(TargetConfigs.describe(changes)));
         }

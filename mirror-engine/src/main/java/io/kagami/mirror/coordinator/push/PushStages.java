@@ -116,14 +116,19 @@ final class PushStages {
     }
 
     private CompletableFuture<Void> setConfigs(PushedTopic topic) {
-        boolean fills = topic.push().partitions().stream()
-                .anyMatch(partition -> partition.origin().fillOffset() > 0);
-        return apply(topic, configs -> configs.forPush(peers.localConfigs(topic.name()), fills));
+        return apply(topic, configs -> configs.forPush(peers.localConfigs(topic.name())));
     }
 
+    /** A topic that no broker has any more leaves nothing to restore. One broker alone may have outdated metadata. */
     private CompletableFuture<Void> restoreConfigs(PushedTopic topic) {
-        return apply(
-                topic, configs -> configs.afterPush(topic.push().target().configs(), peers.localConfigs(topic.name())));
+        return peers.topics()
+                .isDeleted(topic.name(), topic.push().target().topicId())
+                .thenCompose(deleted -> deleted
+                        ? completedFuture(null)
+                        : apply(
+                                topic,
+                                configs -> configs.afterPush(
+                                        topic.push().target().configs(), peers.localConfigs(topic.name()))));
     }
 
     /** If the handover is reverted meanwhile, the push's configs are set only after these. */
@@ -132,10 +137,14 @@ final class PushStages {
             return CompletableFuture.failedFuture(new Refused(
                     Errors.CONCURRENT_TRANSACTIONS.code(), "another change of the target's configs is running"));
         }
-        return restoreConfigs(topic).whenComplete((restored, failure) -> {
-            busy.remove(topic.name());
-            advance(topic.name());
-        });
+        return apply(
+                        topic,
+                        configs -> configs.afterHandover(
+                                topic.push().target().configs(), peers.localConfigs(topic.name())))
+                .whenComplete((restored, failure) -> {
+                    busy.remove(topic.name());
+                    advance(topic.name());
+                });
     }
 
     /** Completes when every broker has the configs. */

@@ -49,7 +49,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
     private CompletableFuture<TopicResult> plan(boolean recreate) {
         return retry(() -> peers.topics()
                         .describe(local.name())
-                        .thenCompose(target -> PushPlan.of(peers, local, target, recreate)))
+                        .thenCompose(target -> PushPlan.of(peers, local, target, recreate, acceptsConfigs())))
                 .thenCompose(plan -> {
                     if (plan.isRefused() || operation.request().isDryRun()) {
                         return completedFuture(plan.result());
@@ -128,16 +128,44 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
                             throw new Halt(StatusCode.SUPERSEDED.of());
                         }
                         return peers.topics().delete(target);
-                    });
+                    })
+                    // At once, because any client's metadata request may create the topic with the target's defaults.
+                    .thenCompose(deleted -> peers.topics().create(target, local.partitions(), plan.template()));
         } else if (target.partitions() < local.partitions()) {
-            step = peers.topics().grow(target, local.partitions());
+            step = requireTemplate(plan, target)
+                    .thenCompose(same -> peers.topics().grow(target, local.partitions()));
         } else {
-            return PushPlan.of(peers, local, target, false);
+            return requireTemplate(plan, target).thenCompose(same -> PushPlan.of(peers, local, target, false, true));
         }
         return step.thenApply(done -> {
             throw new Refused(
                     Errors.LEADER_NOT_AVAILABLE.code(),
                     "the target's metadata does not show the prepared topic yet; repeat the command");
+        });
+    }
+
+    private boolean acceptsConfigs() {
+        return operation.request().selection().permits().contains(Permit.ACCEPT_CONFIG);
+    }
+
+    /** Gives a topic that another client has created the planned configs, and fails if it has too few replicas. */
+    private CompletableFuture<Void> requireTemplate(PushPlan plan, Topic target) {
+        if (target.id().equals(plan.target().id())) {
+            return completedFuture(null);
+        }
+        Map<String, String> wanted = plan.template().configs().overrides();
+        if (target.replicas() < plan.template().replicas()) {
+            throw new Halt(StatusCode.PUSH_TOPIC_TAKEN.of(plan.template().replicas(), TargetConfigs.describe(wanted)));
+        }
+        return peers.topics().configs(local.name(), target.controller()).thenCompose(configs -> {
+            wanted.keySet().removeAll(configs.overridden());
+            return wanted.isEmpty()
+                    ? completedFuture(null)
+                    : peers.topics().alter(local.name(), wanted, false).thenRun(() -> {
+                        throw new Refused(
+                                Errors.INVALID_CONFIG.code(),
+                                "the target does not show the topic's configs yet; repeat the command");
+                    });
         });
     }
 
@@ -165,14 +193,13 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
     private CompletableFuture<Void> store(PushPlan plan) {
         TargetConfigs configs = plan.template().configs();
         DestinationConfigs own = peers.localConfigs(local.name());
-        boolean fills = plan.starts().stream().anyMatch(start -> start.origin().fillOffset() > 0);
         CompletableFuture<Long> producerId = plan.earlier()
                 .map(push -> completedFuture(push.target().producerId()))
                 .orElseGet(peers.topics()::newProducerId);
         CompletableFuture<Long> expiryMs =
                 peers.topics().producerExpiryMs(plan.target().controller());
         return CompletableFuture.allOf(
-                        producerId, expiryMs, peers.topics().alter(local.name(), configs.forPush(own, fills), true))
+                        producerId, expiryMs, peers.topics().alter(local.name(), configs.forPush(own), true))
                 .thenCompose(valid -> {
                     requireUnchanged();
                     Optional<Push> before =

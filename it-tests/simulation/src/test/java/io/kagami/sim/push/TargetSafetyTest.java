@@ -1,0 +1,132 @@
+package io.kagami.sim.push;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+import static io.kagami.sim.mirror.TargetWorld.codes;
+import static io.kagami.sim.mirror.TargetWorld.refusal;
+import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
+import static io.kagami.sim.push.PushWorld.simulate;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.source.WriteFault;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.MetadataResponseData;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A push deletes no record on the target unasked, and overwrites no change of somebody else. */
+class TargetSafetyTest {
+    @ParameterizedTest
+    @CsvSource({"retention.ms, 3600000", "retention.bytes, 1000000", "cleanup.policy, 'compact,delete'"})
+    void aConfigThatDeletesRecordsReachesTheTargetOnlyWhenItIsAccepted(String key, String value) {
+        simulate(world -> {
+            world.configs.put("retention.ms", "-1");
+            world.pushDrainedTopic();
+            world.mirror.setTopicConfig(TOPIC, key, value);
+            assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS, Permit.DRY_RUN)))
+                    .contains(StatusCode.HANDOVER_SHORTENS_RETENTION);
+            assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS, Permit.FORCE)))
+                    .contains(StatusCode.HANDOVER_SHORTENS_RETENTION);
+            ok(world.operator.push(TOPIC, Permit.OFF));
+            world.requireConfigsRestored();
+
+            ok(world.operator.push(TOPIC));
+            ok(world.operator.handOver(TOPIC, HANDOVER_MS, Permit.ACCEPT_CONFIG));
+            assertThat(world.source.configs.get(TOPIC)).containsEntry(key, value);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aConfigThatSomebodySetsDuringThePushStays(boolean handOver) {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.source.configs.get(TOPIC).put("retention.ms", "999000000");
+            if (handOver) {
+                assertThat(codes(ok(world.operator.handOver(TOPIC, HANDOVER_MS))))
+                        .contains(StatusCode.PUSH_CONFIGS_CHANGED);
+            } else {
+                ok(world.operator.push(TOPIC, Permit.OFF));
+            }
+            assertThat(world.source.configs.get(TOPIC)).isEqualTo(Map.of("retention.ms", "999000000"));
+        });
+    }
+
+    @Test
+    void markersMustFitIntoTheSizeLimit() {
+        simulate(world -> {
+            world.source.create(TOPIC, 1);
+            world.source.configs.put(
+                    TOPIC, new TreeMap<>(Map.of("cleanup.policy", "compact,delete", "retention.bytes", "5000")));
+            world.source.produce(world.log(0));
+            world.log(0).appendCompacted(100, 0, 0);
+            world.source.produce(world.log(0));
+            world.mirror.startMirror();
+            world.mirror.awaitEqual();
+            world.drain();
+            world.source.topics.clear();
+            assertThat(refusal(world.operator.push(TOPIC))).contains(StatusCode.PUSH_EXCEEDS_RETENTION);
+            ok(world.operator.push(TOPIC, Permit.ACCEPT_CONFIG));
+            assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS)))
+                    .contains(StatusCode.PUSH_EXCEEDS_RETENTION);
+            world.mirror.setTopicConfig(TOPIC, "retention.bytes", "50000");
+            ok(world.operator.handOver(TOPIC, HANDOVER_MS));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTopicThatAClientCreatesFirstIsRepairedOrRefused(boolean oneReplica) {
+        simulate(world -> {
+            world.configs.put("min.insync.replicas", "2");
+            world.mirrorTopic();
+            world.failOver(() -> world.source.produce(world.log(0)));
+            world.target.faults = request -> {
+                if (request instanceof CreateTopicsRequestData && !world.source.topics.containsKey(TOPIC)) {
+                    world.source.create(TOPIC, 1);
+                    world.source.intercept = (any, response) -> {
+                        if (oneReplica && response instanceof MetadataResponseData metadata) {
+                            metadata.topics().forEach(topic -> topic.partitions()
+                                    .forEach(each -> each.setReplicaNodes(List.of(each.leaderId()))));
+                        }
+                        return response;
+                    };
+                }
+                return WriteFault.NONE;
+            };
+            if (oneReplica) {
+                assertThat(refusal(world.operator.push(TOPIC, Permit.RECREATE))).contains(StatusCode.PUSH_TOPIC_TAKEN);
+            } else {
+                ok(world.operator.push(TOPIC, Permit.RECREATE));
+                world.handOver();
+            }
+        });
+    }
+
+    @Test
+    void aPushEndsAfterItsTopicWasDeleted() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.source.topics.clear();
+            ok(world.operator.push(TOPIC, Permit.OFF));
+            assertThat(world.describe()).isEmpty();
+        });
+    }
+
+    @Test
+    void theDryRunFindsAnAddedPartition() {
+        simulate(world -> {
+            world.pushDrainedTopic();
+            world.source.addPartition(TOPIC, world.source.topics.get(TOPIC));
+            assertThat(refusal(world.operator.handOver(TOPIC, HANDOVER_MS, Permit.DRY_RUN)))
+                    .contains(StatusCode.PUSH_MORE_PARTITIONS);
+        });
+    }
+}

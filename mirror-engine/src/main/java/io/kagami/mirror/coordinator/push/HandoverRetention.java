@@ -1,0 +1,49 @@
+package io.kagami.mirror.coordinator.push;
+
+import io.kagami.mirror.Halt;
+import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TargetConfigs;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.source.SourceSizes;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** Finds the records that the target would delete under the configs of a handover. Used on the mirror's loop only. */
+record HandoverRetention(PushPeers peers, Operation operation, PushedTopic topic) {
+    private boolean isAccepted() {
+        return operation.request().selection().permits().contains(Permit.ACCEPT_CONFIG);
+    }
+
+    Optional<Notice> obstacle() {
+        TargetConfigs original = topic.push().target().configs();
+        DestinationConfigs local = peers.localConfigs(topic.name());
+        Map<String, String> destructive = original.destructiveChanges(local);
+        boolean hasHistory = topic.push().partitions().stream()
+                .anyMatch(partition -> partition.origin().startOffset() > 0);
+        return hasHistory && !destructive.isEmpty() && !isAccepted()
+                ? Optional.of(StatusCode.HANDOVER_SHORTENS_RETENTION.of(TargetConfigs.describe(destructive)))
+                : PushResults.naming(StatusCode.HANDOVER_DELETES, original.shorterRetention(local))
+                        .findAny();
+    }
+
+    /** Fails if a partition of a compacted topic is above its size limit on the target. */
+    CompletableFuture<Void> checkSizes() {
+        OptionalLong limit = topic.push().target().configs().sizeLimit(peers.localConfigs(topic.name()));
+        if (limit.isEmpty() || isAccepted()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return SourceSizes.ofPartitions(peers.client().cluster(), topic.name())
+                .thenAccept(sizes -> sizes.forEach((partition, bytes) -> {
+                    if (bytes > limit.getAsLong()) {
+                        throw new Halt(
+                                StatusCode.PUSH_EXCEEDS_RETENTION.of(partition.partition(), bytes, limit.getAsLong()));
+                    }
+                }));
+    }
+}
