@@ -15,6 +15,11 @@ public record ProducerIdRange(long first) {
         return new ProducerIdRange(LOWEST + Math.floorMod(Objects.hashCode(clusterId), COUNT) * SIZE);
     }
 
+    /** Where a cluster with lower IDs continues. It keeps the gap of a recovery, whose lost nodes may have entered the range already. */
+    public long entryFrom(long nextProducerId) {
+        return first + nextProducerId % (SIZE / 2);
+    }
+
     public boolean contains(long producerId) {
         return producerId >= first && producerId - first < SIZE;
     }

@@ -66,9 +66,10 @@ public final class ProducerIds {
     }
 
     private void ask() {
-        long firstId = firstId();
-        CompletionStage<?> raised = cluster.image().nextProducerId() < firstId
-                ? cluster.propose(new ProducerIdsRaised(firstId))
+        ClusterImage image = cluster.image();
+        CompletionStage<?> raised = image.nextProducerId() < firstId()
+                ? cluster.propose(new ProducerIdsRaised(
+                        ProducerIdRange.of(image.clusterId()).entryFrom(image.nextProducerId())))
                 : CompletableFuture.completedFuture(null);
         raised.thenCompose(done -> cluster.allocateProducerIds(BLOCK)).whenComplete((first, failure) -> {
             if (failure == null) {

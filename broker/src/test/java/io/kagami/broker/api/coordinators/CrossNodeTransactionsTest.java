@@ -12,6 +12,7 @@ import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.ShardUnavailable;
 import io.kagami.broker.coordinator.TxnTopic;
 import io.kagami.broker.core.txn.TxnPhase;
+import io.kagami.log.core.ProducerIdRange;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import java.io.IOException;
@@ -51,7 +52,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A transaction whose coordinator and partitions are on different brokers. */
 class CrossNodeTransactionsTest {
     private static final String ID = "x";
-    private static final long PRODUCER = 0;
+    private static final long PRODUCER = ProducerIdRange.of(null).first();
     private static final int PRODUCE_VERIFIES = 11;
     private static final int PRODUCE_ADDS = 12;
 

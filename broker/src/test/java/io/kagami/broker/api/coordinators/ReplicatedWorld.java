@@ -8,6 +8,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.Registration;
@@ -78,6 +79,7 @@ final class ReplicatedWorld implements AutoCloseable {
     private final LogDirectory logs;
     private final GroupApis apis;
     private volatile ClusterState image = ClusterState.EMPTY;
+    private long nextProducerId;
     private volatile Throwable bug;
 
     ReplicatedWorld(Path directory) {
@@ -122,7 +124,11 @@ final class ReplicatedWorld implements AutoCloseable {
             case "image" -> image;
             case "nodeId" -> SELF;
             case "listen" -> listeners.add((BiConsumer<ClusterImage, ClusterImage>) arguments[0]);
-            case "allocateProducerIds" -> CompletableFuture.completedFuture(0L);
+            case "propose" -> {
+                nextProducerId = ((ProducerIdsRaised) arguments[0]).nextProducerId();
+                yield CompletableFuture.completedFuture(image);
+            }
+            case "allocateProducerIds" -> CompletableFuture.completedFuture(nextProducerId);
             case "barrier" -> {
                 CompletableFuture<ClusterImage> barrier = new CompletableFuture<>();
                 barriers.add(barrier);
