@@ -87,7 +87,7 @@ public enum MirrorKey {
             "__.*",
             ConfigDef.Type.LIST,
             "Regular expressions for topics that are never mirrored. An active "
-                    + "mirror topic that begins to match is paused."),
+                    + "mirror topic that begins to match is paused, unless it is forwarded."),
     START_POSITION(
             "topics.start.position",
             "earliest",
