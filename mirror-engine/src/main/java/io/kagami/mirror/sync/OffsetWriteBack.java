@@ -28,8 +28,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Commits the offsets of moved groups on the source too, so that they can move back. The source refuses that while a group has members.
- * It replaces only an offset that the group has taken over or that it has written itself. Used on the mirror's loop only. */
+/**
+ * Commits the offsets of moved groups on the source too, so that they can move back. The source refuses that while a group has members.
+ * It replaces only an offset that the group has taken over or that it has written itself. Used on the mirror's loop only.
+ */
 final class OffsetWriteBack {
     private static final Logger LOG = LoggerFactory.getLogger(OffsetWriteBack.class);
     /** The source logs every denial. */
