@@ -39,6 +39,11 @@ record PendingWrite(
         return producer.appended(epoch, sequence, ProducerEntry.plus(sequence, records - 1));
     }
 
+    /** Whether it is the retry of a batch with its sequences, of which only the producer state is left. */
+    boolean repeatsDeleted(ProducerEntry.Batch copy) {
+        return !client.mayReuseSequences() && BatchHeader.maxTimestamp(client.batch(), 0) == copy.timestampMs();
+    }
+
     boolean isIdempotent() {
         return producerId >= 0;
     }

@@ -117,14 +117,17 @@ final class ProducerQueue {
         return false;
     }
 
-    /** The log compares only sequences, as Kafka does. Nothing proves that a write is the retry of a deleted batch. */
+    /** The log compares only sequences, as Kafka does. */
     private void passToLog() {
         while (!waiting.isEmpty()) {
             ProducerEntry.Batch copy = partition.withSameSequences(waiting.peek());
             Verdict verdict = copy == null ? Verdict.UNKNOWN : retries.judge(waiting.peek(), copy);
             if (verdict == null) {
                 return;
-            } else if (copy != null && verdict != Verdict.SAME) {
+            } else if (verdict == Verdict.OTHER
+                    || (copy != null
+                            && verdict == Verdict.UNKNOWN
+                            && !waiting.peek().repeatsDeleted(copy))) {
                 failCollision(waiting.remove());
             } else {
                 waiting.remove().client().result().complete(Optional.empty());

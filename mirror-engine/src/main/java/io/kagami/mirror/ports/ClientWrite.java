@@ -11,6 +11,7 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * @param connection identifies a producer that has no id
  * @param batch one non-transactional batch at position 0, with a valid header and checksum. The engine may change it until the result completes.
+ * @param mayReuseSequences whether the client can be one before Kafka 2.5, which restarts at sequence 0 within its epoch
  * @param fits false if it must not wait, because the waiting requests have reached their memory limit
  * @param result empty if the partition no longer forwards. The unchanged batch must then be queued for the local log within that completion, which keeps the order.
  */
@@ -19,6 +20,7 @@ public record ClientWrite(
         Object connection,
         ByteBuffer batch,
         int timeoutMs,
+        boolean mayReuseSequences,
         boolean fits,
         CompletableFuture<Optional<PartitionProduceResponse>> result) {
     /** Every client retries it, and knows that the batch was not appended. */

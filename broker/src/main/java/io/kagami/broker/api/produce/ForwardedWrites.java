@@ -46,6 +46,9 @@ public final class ForwardedWrites {
     /** The longest default among the clients, for which a batch from before the switch can still be retried. */
     private static final long DELIVERY_TIMEOUT_MS = 300_000;
 
+    /** The first Produce version that no client without the epoch bumps of KIP-360 sends. */
+    private static final short EPOCH_BUMPS_FROM = 9;
+
     private record Route(int batches, long guardedUntilNanos) {
         Route plus(Route other) {
             return new Route(batches + other.batches, Math.max(guardedUntilNanos, other.guardedUntilNanos)).orNull();
@@ -124,7 +127,7 @@ public final class ForwardedWrites {
             CompletableFuture<Void> done) {}
 
     /** The whole frame counts, because it stays until the last of its batches has a response. */
-    void submit(List<Batch> batches, int frameBytes, int timeoutMs, Session session) {
+    void submit(List<Batch> batches, int frameBytes, int timeoutMs, short version, Session session) {
         batches.stream()
                 .collect(Collectors.groupingBy(batch -> batch.id().mirror()))
                 .forEach((mirror, own) -> {
@@ -148,6 +151,7 @@ public final class ForwardedWrites {
                                             session,
                                             batch.bytes().slice(),
                                             timeoutMs,
+                                            version < EPOCH_BUMPS_FROM,
                                             before < WAITING_BYTES_MAX,
                                             hold(batch)))
                                     .toList());

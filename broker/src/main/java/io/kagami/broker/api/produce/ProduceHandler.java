@@ -104,7 +104,7 @@ public final class ProduceHandler implements Handler {
             }
         }
         if (!forwarded.isEmpty()) {
-            forwards.submit(forwarded, request.frame().capacity(), body.timeoutMs(), session);
+            forwards.submit(forwarded, request.frame().capacity(), body.timeoutMs(), request.version(), session);
         }
         CompletableFuture<Void> all = CompletableFuture.allOf(pending.toArray(new CompletableFuture<?>[0]));
         return all.thenApply(done -> body.acks() == 0 ? silence(response) : response);

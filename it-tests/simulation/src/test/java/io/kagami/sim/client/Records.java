@@ -48,6 +48,10 @@ public final class Records {
 
     /** With {@code acks=all}. Returns the base offset. */
     public long produce(TopicPartition partition, String transactionalId, MemoryRecords records) {
+        return produce(partition, transactionalId, records, PRODUCE_VERSION);
+    }
+
+    public long produce(TopicPartition partition, String transactionalId, MemoryRecords records, int version) {
         ProduceRequestData request = new ProduceRequestData()
                 .setAcks((short) -1)
                 .setTimeoutMs(TIMEOUT_MS)
@@ -58,7 +62,7 @@ public final class Records {
                         .setPartitionData(List.of(new ProduceRequestData.PartitionProduceData()
                                 .setIndex(partition.partition())
                                 .setRecords(records))));
-        var result = client.send(client.leader(partition), request, PRODUCE_VERSION, ProduceResponseData.class)
+        var result = client.send(client.leader(partition), request, version, ProduceResponseData.class)
                 .responses()
                 .iterator()
                 .next()

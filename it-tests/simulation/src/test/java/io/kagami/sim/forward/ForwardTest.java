@@ -37,6 +37,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Forwarding before the drain, and its end without one. */
 class ForwardTest {
+    private static final int KAFKA_2_4_PRODUCE_VERSION = 8;
+
     @Test
     void aProducerIdOfTheSourceDoesNotCollide() {
         ForwardWorld.simulate(ForwardTest::collide);
@@ -182,10 +184,13 @@ class ForwardTest {
             }
             ok(world.operator.drain(TOPIC, ForwardWorld.DRAIN_MS));
             world.mirror.run(60_000);
-            if (!deleted) {
-                assertThat(write(world, 0, timeMs, 1)).isEqualTo(offset);
-            }
-            assertRefused(world, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, () -> write(world, 0, timeMs, 2));
+            assertThat(write(world, 0, timeMs, 1)).isEqualTo(offset);
+            assertRefused(world, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER, () -> write(world, 0, timeMs + 1, 2));
+            assertRefused(
+                    world,
+                    Errors.OUT_OF_ORDER_SEQUENCE_NUMBER,
+                    () -> world.applications.records.produce(
+                            new TopicPartition(TOPIC, 0), null, batch(0, timeMs, 2), KAFKA_2_4_PRODUCE_VERSION));
         });
     }
 
@@ -285,11 +290,12 @@ class ForwardTest {
     }
 
     private static long write(ForwardWorld world, int sequence, long timeMs, int value) {
-        return world.applications.records.produce(
-                new TopicPartition(TOPIC, 0),
-                null,
-                MemoryRecords.withIdempotentRecords(
-                        Compression.NONE, 7, (short) 0, sequence, new SimpleRecord(timeMs, new byte[] {(byte) value})));
+        return world.applications.records.produce(new TopicPartition(TOPIC, 0), null, batch(sequence, timeMs, value));
+    }
+
+    private static MemoryRecords batch(int sequence, long timeMs, int value) {
+        return MemoryRecords.withIdempotentRecords(
+                Compression.NONE, 7, (short) 0, sequence, new SimpleRecord(timeMs, new byte[] {(byte) value}));
     }
 
     @Test
