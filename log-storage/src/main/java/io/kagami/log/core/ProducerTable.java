@@ -22,7 +22,7 @@ public final class ProducerTable {
     public static final long ID_MAX = 1L << 62;
 
     /** Kafka's default {@code transactional.id.expiration.ms}, for which the source would accept a repeated commit. */
-    private static final long ENDED_EXPIRY_MS = 7 * 86_400_000L;
+    public static final long ENDED_EXPIRY_MS = 7 * 86_400_000L;
 
     private final Listener listener;
     private Map<Long, ProducerEntry> entries = new HashMap<>();

@@ -67,7 +67,7 @@ public final class GroupApis implements AutoCloseable {
                 commits,
                 partitions,
                 new ProducerIds(cluster),
-                new MirroredCommits(cluster.nodeId(), partitions, calls));
+                new MirroredCommits(cluster.nodeId(), partitions, calls, clocks.wall()));
         TransactionAdminHandler admin = new TransactionAdminHandler(transactions, partitions, clocks.wall());
         FindCoordinatorHandler find =
                 new FindCoordinatorHandler(cluster, coordinator, transactions, options.advertised());

@@ -8,16 +8,21 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.core.LastTransaction;
 import io.kagami.log.core.LastTransaction.Result;
+import io.kagami.log.core.ProducerTable;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.platform.Tasks;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +39,8 @@ public final class MirroredCommits {
     /** What a partition shows of a transaction. Each constant overrules those before it. */
     public enum Evidence {
         NONE,
+        /** A source that has failed over shows nothing, but it may have had the transaction. No leader reports this. */
+        MAYBE_LOST,
         COMMITTED,
         /** The source has committed it, but a lagging partition can lack its records. */
         COMMITTED_BEFORE_FAILOVER,
@@ -53,11 +60,13 @@ public final class MirroredCommits {
     private final int self;
     private final Partitions partitions;
     private final NodeCalls calls;
+    private final InstantSource clock;
 
-    public MirroredCommits(int self, Partitions partitions, NodeCalls calls) {
+    public MirroredCommits(int self, Partitions partitions, NodeCalls calls, InstantSource clock) {
         this.self = self;
         this.partitions = partitions;
         this.calls = calls;
+        this.clock = clock;
         calls.serve(MirroredCommitCalls.class, key -> this::examine);
     }
 
@@ -67,9 +76,13 @@ public final class MirroredCommits {
         if (!image.brokers().hasFormat8()) {
             return CompletableFuture.completedFuture(Errors.INVALID_PRODUCER_ID_MAPPING);
         }
-        List<CompletableFuture<Evidence>> responses = new ArrayList<>();
-        byLeader(image).forEach((leader, topics) -> responses.add(request(leader, producerId, epoch, topics)));
-        return Tasks.all(responses).thenApply(all -> switch (all.isEmpty() ? Evidence.NONE : Collections.max(all)) {
+        List<CompletableFuture<Evidence>> bySource = image.topics().values().stream()
+                .collect(Collectors.groupingBy(topic -> sourceOf(image, topic), TreeMap::new, Collectors.toList()))
+                .values()
+                .stream()
+                .map(topics -> examineSource(topics, producerId, epoch))
+                .toList();
+        return Tasks.all(bySource).thenApply(all -> switch (judge(all)) {
             case COMMITTED -> Errors.NONE;
             case COMMITTED_BEFORE_FAILOVER -> {
                 LOG.warn(
@@ -80,7 +93,7 @@ public final class MirroredCommits {
             }
             case UNPROVEN -> {
                 LOG.warn(
-                        "Refused a commit of producer {} in epoch {}, which the mirrored markers cannot prove after a failover or an eviction."
+                        "Refused a commit of producer {} in epoch {}, which the mirrored markers cannot prove after a failover from any source, or an eviction."
                                 + " Restart the producer, or resume Flink with a new sink uid",
                         producerId,
                         epoch);
@@ -88,13 +101,49 @@ public final class MirroredCommits {
             }
             case SUPERSEDED -> Errors.PRODUCER_FENCED;
             case UNKNOWN -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
-            case NONE, NOT_COMMITTED -> Errors.INVALID_PRODUCER_ID_MAPPING;
+            case NONE, MAYBE_LOST, NOT_COMMITTED -> Errors.INVALID_PRODUCER_ID_MAPPING;
         });
     }
 
-    private Map<Integer, Map<String, List<Integer>>> byLeader(ClusterImage image) {
+    /** Empty if the topic's mirror has been deleted. */
+    private static String sourceOf(ClusterImage image, TopicImage topic) {
+        return Optional.ofNullable(topic.mirror())
+                .map(image.mirrors()::get)
+                .map(MirrorSpec::sourceClusterId)
+                .orElse("");
+    }
+
+    /** Each source counts its producer IDs from 0, so the commit in one proves nothing about a transaction that another may have lost. */
+    private static Evidence judge(List<Evidence> bySource) {
+        Evidence strongest = strongest(bySource);
+        boolean committed = strongest == Evidence.COMMITTED || strongest == Evidence.COMMITTED_BEFORE_FAILOVER;
+        return committed && bySource.contains(Evidence.MAYBE_LOST) ? Evidence.UNPROVEN : strongest;
+    }
+
+    private static Evidence strongest(List<Evidence> all) {
+        return all.isEmpty() ? Evidence.NONE : Collections.max(all);
+    }
+
+    private CompletableFuture<Evidence> examineSource(List<TopicImage> topics, long producerId, short epoch) {
+        List<CompletableFuture<Evidence>> responses = new ArrayList<>();
+        byLeader(topics).forEach((leader, led) -> responses.add(request(leader, producerId, epoch, led)));
+        if (topics.stream().anyMatch(this::hasFailedOverRecently)) {
+            responses.add(CompletableFuture.completedFuture(Evidence.MAYBE_LOST));
+        }
+        return Tasks.all(responses).thenApply(MirroredCommits::strongest);
+    }
+
+    private boolean hasFailedOverRecently(TopicImage topic) {
+        long sinceMs = clock.millis() - ProducerTable.ENDED_EXPIRY_MS;
+        return !topic.mirrored()
+                && !topic.permits().contains(Permit.DRAIN)
+                && topic.partitionImages().stream()
+                        .anyMatch(partition -> partition.mirroring().releasedAtMs() > sinceMs);
+    }
+
+    private Map<Integer, Map<String, List<Integer>>> byLeader(List<TopicImage> topics) {
         Map<Integer, Map<String, List<Integer>>> leaders = new TreeMap<>();
-        for (TopicImage topic : image.topics().values()) {
+        for (TopicImage topic : topics) {
             for (int number = 0; number < topic.partitions(); number++) {
                 PartitionImage partition = topic.partition(number);
                 if (partition.mirroring().readOnly() || partition.mirroring().releasedAtMs() >= 0) {

@@ -7,10 +7,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.fault.Health;
+import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Machine;
 import io.kagami.sim.world.Node;
 import java.util.List;
+import java.util.Map;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.EndTxnRequestData;
@@ -20,6 +22,7 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -99,6 +102,29 @@ class RepeatedCommitTest {
             world.mirror.leader(TOPIC, 1).kill();
             assertThat(end(world, 4, EPOCH, version, true))
                     .as("without the leader of the abort")
+                    .isEqualTo(REFUSED);
+        });
+    }
+
+    @Test
+    void aCommitIsUnprovenIfAnotherSourceMayHaveLostTheTransaction() {
+        ForwardWorld.simulate(world -> {
+            transact(world.log(0), 1, 2, ControlRecordType.COMMIT);
+            world.mirror.awaitEqual();
+            ok(world.operator.drain(TOPIC, ForwardWorld.DRAIN_MS));
+            world.source.produce(world.source.create("other", 1).partitions.get(0));
+            Operator other = new Operator(world.simulated, "other", world.mirror.auditor);
+            ok(other.create(Map.of("bootstrap.servers", world.source.bootstrapServers())));
+            ok(other.start("other"));
+            world.mirror.awaitEqual(TOPIC);
+            ok(other.stop("other"));
+            assertThat(end(world, 1, EPOCH, 2, true))
+                    .as("after a failover from the same source")
+                    .isEqualTo(Errors.NONE);
+
+            ok(other.delete());
+            assertThat(end(world, 1, EPOCH, 2, true))
+                    .as("after a failover from an unknown source")
                     .isEqualTo(REFUSED);
         });
     }
