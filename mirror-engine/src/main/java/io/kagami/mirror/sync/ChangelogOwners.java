@@ -15,22 +15,28 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /**
  * Assigns changelogs to groups by name. {@code app-word-count-changelog} fits both {@code app-word} and {@code app}, and Kafka does not tell whose it is.
- * It counts for the longest ID, and for each shorter one that may be a Kafka Streams application. Used on the mirror's loop only.
+ * It counts for the longest ID, and for each shorter one unless the offsets show that only a longer one can be a Kafka Streams application. Used on the mirror's loop only.
  */
 final class ChangelogOwners {
     /** Kafka Streams commits a small version byte and a timestamp of eight bytes, in Base64. */
     private static final Pattern STREAMS_METADATA = Pattern.compile("A[A-Za-z0-9+/]{11,}={0,2}");
 
-    /** @param shared whether the name also fits a longer group ID */
-    private record Claim(String topic, boolean shared) {}
+    /** @param rivals the longer group IDs that the name also fits */
+    private record Claim(String topic, List<String> rivals) {
+        boolean shared() {
+            return !rivals.isEmpty();
+        }
+    }
 
     private final MirrorContext mirror;
     private final SyncedGroups synced;
     private final Map<String, List<Claim>> claims = new TreeMap<>();
     private final Set<String> topics = new TreeSet<>();
+    private final Map<String, CompletableFuture<Boolean>> usesStreams = new TreeMap<>();
 
     /** @param others the other known groups of the source */
     ChangelogOwners(
@@ -38,15 +44,17 @@ final class ChangelogOwners {
         this.mirror = mirror;
         this.synced = synced;
         for (String topic : names) {
-            boolean shared = false;
+            List<String> rivals = new ArrayList<>();
             int end = topic.length() - SourceCluster.CHANGELOG_SUFFIX.length();
             while ((end = topic.lastIndexOf('-', end - 1)) > 0) {
                 String group = topic.substring(0, end);
                 if (groups.contains(group)) {
-                    claims.computeIfAbsent(group, any -> new ArrayList<>()).add(new Claim(topic, shared));
+                    claims.computeIfAbsent(group, any -> new ArrayList<>()).add(new Claim(topic, List.copyOf(rivals)));
                     topics.add(topic);
                 }
-                shared |= groups.contains(group) || others.contains(group);
+                if (groups.contains(group) || others.contains(group)) {
+                    rivals.add(group);
+                }
             }
         }
     }
@@ -63,28 +71,43 @@ final class ChangelogOwners {
             List<Claim> affected = all.stream()
                     .filter(claim -> problems.containsKey(claim.topic()))
                     .toList();
-            CompletableFuture<Boolean> withShared = affected.stream().anyMatch(Claim::shared)
-                    ? mayUseStreams(group)
-                    : CompletableFuture.completedFuture(false);
-            checks.add(withShared.thenAccept(streams -> {
-                List<Claim> own = affected.stream()
-                        .filter(claim -> streams || !claim.shared())
-                        .toList();
-                if (!own.isEmpty()) {
-                    reasons.put(
-                            group,
-                            Texts.named(
-                                    own,
-                                    claim -> (claim.shared() ? "its or another group's changelog " : "its changelog ")
-                                            + claim.topic() + " " + problems.get(claim.topic())));
-                }
-            }));
+            boolean hasOwn = all.stream().anyMatch(claim -> !claim.shared());
+            checks.add(Tasks.all(affected.stream()
+                            .map(claim -> hasOwn ? CompletableFuture.completedFuture(true) : mayOwn(group, claim))
+                            .toList())
+                    .thenAccept(owns -> {
+                        List<Claim> own = IntStream.range(0, affected.size())
+                                .filter(owns::get)
+                                .mapToObj(affected::get)
+                                .toList();
+                        if (!own.isEmpty()) {
+                            reasons.put(
+                                    group,
+                                    Texts.named(
+                                            own,
+                                            claim -> (claim.shared() ? "its possible changelog " : "its changelog ")
+                                                    + claim.topic() + " " + problems.get(claim.topic())));
+                        }
+                    }));
         });
         return Tasks.all(checks).thenApply(checked -> reasons);
     }
 
+    /** Before 2.4, Kafka Streams committed no metadata, so its absence counts only against a rival that may have it. */
+    private CompletableFuture<Boolean> mayOwn(String group, Claim claim) {
+        return mayUseStreams(group)
+                .thenCombine(
+                        Tasks.all(
+                                claim.rivals().stream().map(this::mayUseStreams).toList()),
+                        (own, rivals) -> own || !rivals.contains(true));
+    }
+
     /** True unless the group's synced offsets show otherwise. */
     private CompletableFuture<Boolean> mayUseStreams(String group) {
+        return usesStreams.computeIfAbsent(group, this::readOffsets);
+    }
+
+    private CompletableFuture<Boolean> readOffsets(String group) {
         List<At> partitions = mirror.cluster().topicsOf(mirror.name()).stream()
                 .flatMap(topic -> mirror.partitionsOf(topic).stream())
                 .filter(id -> !synced.isAbsent(new SyncedOffsets.Key(group, id.topicId(), id.partition())))

@@ -6,6 +6,7 @@ import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -205,10 +206,18 @@ final class Changelogs {
                                 || (isFetching(part)
                                         && part.fetch().mirroredEnd()
                                                 >= part.fetch().sourceEnd().offset()),
-                        (topic, receipt) -> Optional.ofNullable(receipt)
-                                .filter(this::lacksRecords)
-                                .map(behind -> STOPPED_EARLY)),
+                        this::recallStopped),
                 done);
+    }
+
+    /** A new coordinator may write the receipts of a changelog and of its group's input together. */
+    private Optional<String> recallStopped(LocalTopic topic, Receipt receipt) {
+        if (receipt != null) {
+            return lacksRecords(receipt) ? Optional.of(STOPPED_EARLY) : Optional.empty();
+        }
+        return topic.mirror() == null || topic.permits().contains(Permit.DRAIN)
+                ? Optional.empty()
+                : Optional.of("has failed over and may lack records of the source; see its receipt");
     }
 
     private boolean lacksRecords(Receipt receipt) {

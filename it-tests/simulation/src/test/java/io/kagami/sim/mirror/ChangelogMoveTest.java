@@ -201,6 +201,43 @@ class ChangelogMoveTest extends GroupMoveFixture {
         });
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aLongerGroupIdDoesNotHideTheChangelogOfStreamsWithoutMetadata(boolean hasAnotherChangelog) {
+        simulate(1, 1, () -> {
+            String changelog = GROUP + "-word-count-changelog";
+            if (hasAnotherChangelog) {
+                createMirrored(CHANGELOG);
+            }
+            createUnmirrored(changelog);
+            source.commit(GROUP + "-word", hasAnotherChangelog ? "logs" : TOPIC, 0, 1, -1);
+            source.commit(GROUP, TOPIC, 0, 5, -1);
+            member.run(65_000);
+            leaveSource(7);
+            member.run(15_000);
+            assertThat(value(warnings(), StatusCode.GROUPS_WAITING, "groups")).contains(changelog);
+        });
+    }
+
+    @Test
+    void theReceiptOfANewCoordinatorNamesALaggingChangelog() {
+        simulate(1, 1, () -> {
+            source.commit(GROUP, TOPIC, 0, 7, -1);
+            member.run(65_000);
+            createChangelog(Defect.LAGGING);
+            member.leave();
+            world.source.stopAll();
+            world.operator.async(() -> world.operator.stop("all"));
+            world.world.scheduler().awaitUntil(MOVE_MS, () -> world.topic(TOPIC).stopping());
+            world.crash(false);
+            world.run(60_000);
+            assertThat(world.operator.receipts())
+                    .filteredOn(receipt -> receipt.topic().equals(TOPIC))
+                    .singleElement()
+                    .matches(receipt -> receipt.differences().stream().anyMatch(text -> text.contains(CHANGELOG)));
+        });
+    }
+
     private Operator mirrorElsewhere() {
         createUnmirrored(CHANGELOG);
         world.source.log(CHANGELOG, 0).appendBatch(1, 10);
