@@ -266,7 +266,7 @@ final class DrainRun {
     }
 
     private boolean isWatching() {
-        return deadlineMs - startedAtMs >= Drain.WAIT_MS
+        return deadlineMs - startedAtMs == Drain.WAIT_MS
                 && mirror.executor().elapsedMs() - startedAtMs < WATCH_MS
                 && forwards.values().stream()
                         .map(ForwardReport::obstacles)

@@ -2,6 +2,8 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.ReceiptText;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -45,6 +47,7 @@ final class StopDryRun {
 
     private boolean reporting;
     private Defects defects = Defects.NONE;
+    private Map<SourceKey, EndOffsets.End> earlierEnds = Map.of();
 
     StopDryRun(
             MirrorContext mirror,
@@ -68,12 +71,30 @@ final class StopDryRun {
                 Defects.readWithDamage(mirror, stop.selection().topics(), Wait.BRIEFLY),
                 found -> {
                     defects = found;
-                    readSource();
+                    watchSource();
                 },
                 failure -> {
                     stop.operation().warn(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
-                    readSource();
+                    watchSource();
                 });
+    }
+
+    /** Only two reads of the end offsets show the producers of a topic that is not forwarded. */
+    private void watchSource() {
+        List<LocalTopic> topics = stop.selection().topics().stream()
+                .filter(topic -> topic.desired() == Desired.MIRRORING && !topic.isForwarded())
+                .toList();
+        if (!stop.drains() || topics.isEmpty() || !source.isReachable()) {
+            readSource();
+            return;
+        }
+        CompletableFuture<Map<SourceKey, EndOffsets.End>> first = new CompletableFuture<>();
+        mirror.executor().after(SOURCE_TIMEOUT_MS, () -> first.complete(Map.of()));
+        EndOffsets.read(source, SourceKey.of(topics), first::complete);
+        first.thenAccept(ends -> {
+            earlierEnds = ends;
+            mirror.executor().after(ends.isEmpty() ? 0 : Drain.STILL_MS, this::readSource);
+        });
     }
 
     private void readSource() {
@@ -186,7 +207,12 @@ final class StopDryRun {
             }
         }
         for (PartitionStatus part : statuses.of(topic.name())) {
-            EndOffsets.End end = ends.get(SourceKey.of(topic, part.id().partition()));
+            SourceKey key = SourceKey.of(topic, part.id().partition());
+            EndOffsets.End end = ends.get(key);
+            EndOffsets.End earlier = earlierEnds.get(key);
+            if (end != null && earlier != null && earlier.error() == null && end.offset() > earlier.offset()) {
+                obstacles.add("producers still write to the source");
+            }
             String partition = "partition " + part.id().partition() + ": ";
             if (end != null && end.error() != null) {
                 obstacles.add(partition + end.error());

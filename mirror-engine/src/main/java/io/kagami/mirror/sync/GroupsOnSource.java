@@ -157,12 +157,12 @@ final class GroupsOnSource {
 
     private Map<String, SourceReaders> byTopic(Collection<String> topics, Map<String, Members> groups) {
         Map<String, SourceReaders> result = new TreeMap<>();
-        // The read omits the groups whose members have left.
-        Set<String> candidates = new TreeSet<>(synced.groupsOf(topics));
-        candidates.removeIf(group -> !mirror.config().syncs().groups().matches(group));
-        candidates.addAll(groups.keySet());
         for (String topic : topics) {
             Set<String> committed = synced.groupsOf(List.of(topic));
+            // A group without members matters only where it has offsets.
+            Set<String> candidates = new TreeSet<>(committed);
+            candidates.removeIf(group -> !mirror.config().syncs().groups().matches(group));
+            candidates.addAll(groups.keySet());
             Map<Use, List<String>> uses = candidates.stream()
                     .collect(Collectors.groupingBy(group ->
                             use(topic, group, groups.getOrDefault(group, NO_MEMBERS), committed.contains(group))));

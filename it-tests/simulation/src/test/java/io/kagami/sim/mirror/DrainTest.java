@@ -62,6 +62,24 @@ class DrainTest {
         return receipt(world, "t0").partitions().get(0);
     }
 
+    @ParameterizedTest
+    @CsvSource({"2000, true", "60000, false"})
+    void aPreviewIsBlockedByTheProducersThatBlockTheDrain(long intervalMs, boolean blocked) {
+        mirroring(world -> {
+            produceEvery(world, intervalMs);
+            assertThat(TargetWorld.codes(ok(world.operator.stop("t0", Permit.DRAIN, Permit.DRY_RUN)))
+                            .contains(StatusCode.DRAIN_BLOCKED))
+                    .isEqualTo(blocked);
+            assertThat(Operator.errorOf(world.operator.drain("t0", 20_000)) != 0)
+                    .isEqualTo(blocked);
+        });
+    }
+
+    private static void produceEvery(MirrorWorld world, long intervalMs) {
+        produce(world);
+        world.world.scheduler().after(intervalMs, () -> produceEvery(world, intervalMs));
+    }
+
     @Test
     void aDrainUnderAQuotaCountsTheMissingRecordsAndWaitsForThem() {
         mirroring(world -> {
