@@ -188,7 +188,7 @@ public record TargetConfigs(Map<String, String> values, Set<String> overridden) 
         return new TargetConfigs(all, overrides.keySet());
     }
 
-    /** Of the target's defaults: the configs of a topic that a push creates. After {@code --off}, it must not delete records that this cluster keeps. */
+    /** Adds to the target's defaults the overrides that a new topic needs so that, after {@code --off}, it deletes no record that this cluster keeps. */
     public TargetConfigs forNewTopic(DestinationConfigs local) {
         return withMissing(Stream.of(POLICY, "retention.ms", "retention.bytes")
                 .filter(key -> isCarriedOver(key, local)

@@ -208,9 +208,9 @@ public enum StatusCode {
             "everyone may use these resources, because none of their ACLs is synced and allow.everyone.if.no.acl.found is true: {resources}"),
     DENIED_SUPER_USERS("the source denies principals that are in the destination's super.users: {acls}"),
     FENCES_NOT_SYNCED(
-            "these DENYs of the source do not apply to forwarded, stopped or pushed topics, whose writers have moved; to deny them on the destination too, add them there: {acls}"),
+            "these DENYs of the source do not apply to forwarded, stopped or pushed topics, or to any transactional ID of their writers, which have moved; to deny them on the destination too, add them there: {acls}"),
     STALE_ACLS(
-            "ACLs deleted on the source are kept, because of the ACL filters, or a topic that is forwarded, writable or no longer on the source: {acls}"),
+            "ACLs deleted on the source are kept, because of the ACL filters, a topic that is forwarded, writable or no longer on the source, or a writer of such a topic, which keeps all its transactional IDs: {acls}"),
     EXTRA_ALLOWS("only the destination has these ALLOWs, and they grant more than the source's ACLs: {acls}"),
     EXTRA_DENIES("only the destination has {acls}"),
     WIDE_ALLOWS("synced ALLOWs also open topics that are not from this source: {acls}", Remedy.EXCLUDE_ACLS),
@@ -418,7 +418,8 @@ public enum StatusCode {
     OPERATION_EXPIRED("the operation expired before it changed this topic", Remedy.REPEAT),
 
     // The plan of a push
-    PUSH_CREATES("the topic is created on the target (partitions: {partitions}, replication factor: {replicas})"),
+    PUSH_CREATES(
+            "the topic is created on the target (partitions: {partitions}, replication factor: {replicas})< with {configs}>"),
     PUSH_RECREATES(
             "the target's own records are salvaged, and then its topic is deleted and created again, because {reason}"),
     PUSH_SALVAGED("what only the target had is in salvage files (records: {records})", Remedy.READ_LEDGER),

@@ -59,6 +59,22 @@ class PushPlanTest {
     }
 
     @Test
+    void aDryRunNamesTheOverridesOfANewTopic() {
+        simulate(world -> {
+            world.source.defaults.put("retention.ms", "3600000");
+            world.configs.put("retention.ms", "-1");
+            world.createLocalTopic(0);
+            assertThat(ok(world.operator.push(TOPIC, Permit.DRY_RUN))
+                            .topics()
+                            .get(0)
+                            .causes())
+                    .filteredOn(notice -> notice.is(StatusCode.PUSH_CREATES))
+                    .extracting(notice -> notice.values().get("configs"))
+                    .containsExactly("retention.ms=-1");
+        });
+    }
+
+    @Test
     void eachMissingAclIsRefused() {
         simulate(world -> {
             world.mirrorTopic();

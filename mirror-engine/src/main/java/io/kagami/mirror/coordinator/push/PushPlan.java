@@ -149,7 +149,10 @@ final class PushPlan {
                     interrupted.isPresent()
                             ? defaults.configs()
                             : defaults.configs().forNewTopic(peers.localConfigs(local.name())));
-            notices.add(StatusCode.PUSH_CREATES.of(local.partitions(), template.replicas()));
+            Map<String, String> overrides = template.configs().overrides();
+            notices.add(StatusCode.PUSH_CREATES
+                    .of(local.partitions(), template.replicas())
+                    .with("configs", overrides.isEmpty() ? null : TargetConfigs.describe(overrides)));
             Map<String, String> excluded = template.configs().excludedOverrides(peers.localConfigs(local.name()));
             if (!excluded.isEmpty()) {
                 notices.add(StatusCode.PUSH_EXCLUDED_CONFIGS.of(TargetConfigs.describe(excluded)));
