@@ -11,6 +11,7 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.ports.LossLedger.Stop;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
@@ -21,6 +22,7 @@ import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.UnusableListing;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -33,19 +35,30 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the changelogs from which Kafka Streams would restore an outdated state on this cluster. It knows them by their names,
+ * Finds the changelogs from which Kafka Streams would restore an outdated state on this cluster, or to which it could not write. It knows them by their names,
  * {@code GROUP-STORE-changelog}. Used on the mirror's loop only.
  */
 final class Changelogs {
     private static final Logger LOG = LoggerFactory.getLogger(Changelogs.class);
     private static final long RELIST_MS = 60_000;
+    private static final String REPARTITION_SUFFIX = "-repartition";
+    private static final String READ_ONLY = "is read-only; forward it, or stop it together with the group's input";
     private static final String STOPPED_EARLY =
             "is stopped and lacks records of the source; mirror it again, or add the group to groups.exclude";
+
+    /**
+     * What starts the groups.
+     *
+     * @param waiting the groups with members that wait on this cluster
+     * @param stopped the topics that become writable first
+     */
+    record Start(Map<String, Arrival> waiting, Set<String> stopped) {}
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -123,7 +136,7 @@ final class Changelogs {
      *
      * @param leftAtMs since when the groups cannot have created a changelog on the source
      */
-    void verify(Set<String> groups, long leftAtMs, Consumer<Map<String, String>> done) {
+    void verify(Set<String> groups, Start start, long leftAtMs, Consumer<Map<String, String>> done) {
         if (groups.isEmpty()) {
             done.accept(Map.of());
             return;
@@ -139,7 +152,8 @@ final class Changelogs {
                                             part,
                                             ends.get(SourceKey.of(
                                                     topic, part.id().partition()))),
-                                    (topic, receipt) -> verifyStopped(topic, receipt, ends)));
+                                    (topic, receipt) -> verifyStopped(topic, receipt, ends)))
+                            .thenCompose(reasons -> withReadOnly(reasons, owners, start));
                 }),
                 done);
     }
@@ -189,25 +203,52 @@ final class Changelogs {
     /**
      * As {@link #verify}, from the last listing, the last fetches and the receipts. It sends nothing to the source.
      *
-     * @param drained the topics whose lag a drain removes
+     * @param drain whether the stop removes the lag of its topics
      */
-    void recall(Set<String> groups, Set<String> drained, Consumer<Map<String, String>> done) {
+    void recall(Set<String> groups, Start start, boolean drain, Consumer<Map<String, String>> done) {
         Set<String> names = names();
         mirror.topicNames().stream()
                 .filter(topic -> topic.endsWith(SourceCluster.CHANGELOG_SUFFIX))
                 .forEach(names::add);
         Set<String> others = new HashSet<>(sourceGroups);
         others.addAll(synced.groupsOf(names.isEmpty() ? List.of() : mirror.topicNames()));
+        ChangelogOwners owners = new ChangelogOwners(mirror, synced, names, groups, others);
         report(
                 groups,
                 judge(
-                        new ChangelogOwners(mirror, synced, names, groups, others),
-                        (topic, part) -> drained.contains(topic.name())
-                                || (isFetching(part)
-                                        && part.fetch().mirroredEnd()
-                                                >= part.fetch().sourceEnd().offset()),
-                        this::recallStopped),
+                                owners,
+                                (topic, part) -> (drain && start.stopped().contains(topic.name()))
+                                        || (isFetching(part)
+                                                && part.fetch().mirroredEnd()
+                                                        >= part.fetch()
+                                                                .sourceEnd()
+                                                                .offset()),
+                                this::recallStopped)
+                        .thenCompose(reasons -> withReadOnly(reasons, owners, start)),
                 done);
+    }
+
+    /** A refused write ends Kafka Streams after it has written other results, which it then repeats. */
+    private CompletableFuture<Map<String, String>> withReadOnly(
+            Map<String, String> reasons, ChangelogOwners owners, Start start) {
+        Predicate<String> readOnly = topic ->
+                ForgottenTopics.isReadOnly(mirror, topic) && !start.stopped().contains(topic);
+        Map<String, String> problems = start.waiting().isEmpty()
+                ? Map.of()
+                : owners.topics().stream()
+                        .filter(readOnly)
+                        .collect(Collectors.toMap(topic -> topic, topic -> READ_ONLY));
+        return owners.reasons(problems).thenApply(ofChangelogs -> {
+            Map<String, String> all = new TreeMap<>(reasons);
+            start.waiting().forEach((group, arrival) -> Optional.ofNullable(ofChangelogs.get(group))
+                    .or(() -> arrival.topics().stream()
+                            .filter(topic -> topic.startsWith(group + "-") && topic.endsWith(REPARTITION_SUFFIX))
+                            .filter(readOnly)
+                            .min(Comparator.naturalOrder())
+                            .map(topic -> "its repartition topic " + topic + " " + READ_ONLY))
+                    .ifPresent(reason -> all.putIfAbsent(group, reason)));
+            return all;
+        });
     }
 
     /** A new coordinator may write the receipts of a changelog and of its group's input together. */

@@ -116,14 +116,14 @@ final class ForgottenTopics {
     private List<String> notForwarded(Reader reader) {
         return Stream.concat(
                         reader.committedOnSource.stream()
-                                .filter(topic -> isForgotten(mirror, topic) || isReadOnly(topic)),
-                        reader.arrival.topics().stream().filter(this::isReadOnly))
+                                .filter(topic -> isForgotten(mirror, topic) || isReadOnly(mirror, topic)),
+                        reader.arrival.topics().stream().filter(topic -> isReadOnly(mirror, topic)))
                 .distinct()
                 .sorted()
                 .toList();
     }
 
-    private boolean isReadOnly(String name) {
+    static boolean isReadOnly(MirrorContext mirror, String name) {
         return mirror.cluster()
                 .topic(name)
                 .filter(topic -> topic.mirror() != null && topic.desired() != Desired.STOPPED && !topic.isForwarded())

@@ -13,6 +13,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -132,6 +133,13 @@ final class GroupMoves {
         return lastArrivals;
     }
 
+    /** The start of those of the groups that wait on this cluster, after a stop of these topics. */
+    Changelogs.Start startOf(Set<String> groups, Collection<String> stopped) {
+        Map<String, Arrival> own = new TreeMap<>(lastArrivals);
+        own.keySet().retainAll(groups);
+        return new Changelogs.Start(own, Set.copyOf(stopped));
+    }
+
     /** Whether the group has just had members on this cluster that subscribe to the topic, or that show no topics. */
     boolean hasArrived(String group, String topic) {
         Sighting last = sightings.get(group);
@@ -200,7 +208,7 @@ final class GroupMoves {
                 leftAtMs.putIfAbsent(group, mirror.executor().elapsedMs());
                 lastLeftAtMs = Math.max(lastLeftAtMs, leftAtMs.get(group));
             }
-            changelogs.verify(ready, lastLeftAtMs, reasons -> {
+            changelogs.verify(ready, startOf(ready, Set.of()), lastLeftAtMs, reasons -> {
                 reasons.forEach(this::keepWaiting);
                 ready.removeAll(reasons.keySet());
                 if (!ready.isEmpty()) {

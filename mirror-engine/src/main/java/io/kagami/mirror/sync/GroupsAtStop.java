@@ -70,7 +70,8 @@ public final class GroupsAtStop {
 
     /** Why each of the forwarded topics must not be drained yet. Its drain would start the waiting members at once. */
     public void obstacles(List<String> topics, long drainStartedAtMs, Consumer<Map<String, String>> done) {
-        changelogs.verify(groupsOf(topics), drainStartedAtMs, reasons -> {
+        Set<String> groups = groupsOf(topics);
+        changelogs.verify(groups, moves.startOf(groups, topics), drainStartedAtMs, reasons -> {
             Map<String, String> obstacles = new HashMap<>();
             for (String topic : topics) {
                 if (!reasons.isEmpty() && isForwarded(topic)) {
@@ -86,7 +87,9 @@ public final class GroupsAtStop {
 
     /** Updates what {@link #find} knows of the source. */
     public void refresh(List<String> topics, Runnable done) {
-        changelogs.verify(groupsOf(topics), mirror.executor().elapsedMs(), reasons -> done.run());
+        Set<String> groups = groupsOf(topics);
+        changelogs.verify(
+                groups, moves.startOf(groups, topics), mirror.executor().elapsedMs(), reasons -> done.run());
     }
 
     /** It does not need the source, and never fails. */
@@ -100,7 +103,7 @@ public final class GroupsAtStop {
                         .flatMap(name -> mirror.cluster().topic(name).stream())
                         .anyMatch(topic ->
                                 topic.forwarding().isOn() && !topic.permits().contains(Permit.DRAIN));
-        return Stages.of(result -> changelogs.recall(groups, drain ? Set.copyOf(topics) : Set.of(), reasons -> {
+        return Stages.of(result -> changelogs.recall(groups, moves.startOf(groups, topics), drain, reasons -> {
             warnings.addAll(notices(groups, unlisted, reasons));
             result.complete(new Findings(warnings, topic -> {
                 Set<String> readers = synced.groupsOf(List.of(topic));

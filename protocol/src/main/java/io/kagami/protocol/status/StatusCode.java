@@ -619,8 +619,9 @@ public enum StatusCode {
                     + " mirror and forward those, or the groups miss their records, or repeat them after moving back"),
     GROUP_IDS_SHARED("these groups wait for members on the source that read other topics: {groups};"
             + " a group moves as a whole, so move those members too"),
-    CHANGELOGS_INCOMPLETE("Kafka Streams would restore an incomplete state for these groups: {groups};"
-            + " stop their instances on this cluster until the changelogs are complete, or reset the applications"),
+    CHANGELOGS_INCOMPLETE(
+            "Kafka Streams would restore an incomplete state, or could not write to its internal topics, for these groups: {groups};"
+                    + " stop their instances on this cluster until the changelogs are complete, or reset the applications"),
     CHANGELOGS_UNKNOWN(
             "the source's topics could not be listed; if any of these groups uses Kafka Streams, check that its changelogs are mirrored: {groups}"),
     SOURCE_GROUPS_UNDECIDED(

@@ -9,6 +9,7 @@ import io.kagami.mirror.core.GroupRules.There;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -42,7 +43,25 @@ class ChangelogMoveTest extends GroupMoveFixture {
             member.run(10_000);
             assertWarns(StatusCode.GROUPS_WAITING);
             ok(world.operator.resume(CHANGELOG));
+            member.run(10_000);
+            assertWarns(StatusCode.GROUPS_WAITING);
+            ok(world.operator.forward(CHANGELOG));
             assertStartsAt(9);
+        });
+    }
+
+    @Test
+    void aGroupWaitsUntilItsRepartitionTopicIsForwarded() {
+        simulate(1, 1, () -> {
+            String repartition = GROUP + "-by-key-repartition";
+            createMirrored(repartition);
+            member.subscription = List.of(TOPIC, repartition);
+            member.run(MOVE_MS);
+            leaveSource(7);
+            member.run(10_000);
+            assertThat(value(warnings(), StatusCode.GROUPS_WAITING, "groups")).contains(repartition);
+            ok(world.operator.forward(repartition));
+            assertStartsAt(7);
         });
     }
 
@@ -170,7 +189,10 @@ class ChangelogMoveTest extends GroupMoveFixture {
                 case PAUSED -> ok(world.operator.resume(CHANGELOG));
                 case LAGGING -> world.source.intercept = (request, response) -> response;
             }
-            assertThat(ok(world.operator.drain(TOPIC, 30_000)).notices()).isEmpty();
+            member.run(10_000);
+            assertThat(isBlocked()).as("by a read-only changelog").isTrue();
+            assertThat(ok(world.operator.drain(TOPIC + "," + CHANGELOG, 30_000)).notices())
+                    .isEmpty();
             assertStartsAt(7);
         });
     }
@@ -197,6 +219,8 @@ class ChangelogMoveTest extends GroupMoveFixture {
             member.run(15_000);
             assertThat(value(warnings(), StatusCode.GROUPS_WAITING, "groups")).contains(changelog);
             ok(world.operator.start(changelog));
+            member.run(MOVE_MS);
+            ok(world.operator.forward(changelog));
             assertStartsAt(7);
         });
     }
@@ -252,7 +276,7 @@ class ChangelogMoveTest extends GroupMoveFixture {
     @ValueSource(ints = {1, 3})
     void aGroupWaitsForAChangelogThatLagsInAnotherMirror(int nodes) {
         simulate(1, nodes, () -> {
-            mirrorElsewhere();
+            ok(mirrorElsewhere().forward(CHANGELOG));
             world.source.throttleMs = 500;
             world.source.emptied = 1;
             member.run(MOVE_MS);

@@ -21,6 +21,8 @@ final class MovingMember {
     /** The offset at which it may start; -1 while it must wait. */
     long mayStartAt = -1;
 
+    List<String> subscription = List.of(TOPIC);
+
     private final MirrorWorld world;
     private final Client client;
     private List<ConsumerGroupHeartbeatRequestData.TopicPartitions> owned = List.of();
@@ -55,7 +57,7 @@ final class MovingMember {
                             .setMemberId("member")
                             .setMemberEpoch(epoch)
                             .setRebalanceTimeoutMs(60_000)
-                            .setSubscribedTopicNames(List.of(TOPIC))
+                            .setSubscribedTopicNames(subscription)
                             .setTopicPartitions(owned),
                     ConsumerGroupHeartbeatResponseData.class);
             RequestFailed.check(sent.errorCode(), "ConsumerGroupHeartbeat");
