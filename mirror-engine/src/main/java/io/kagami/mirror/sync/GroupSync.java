@@ -7,6 +7,7 @@ import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.GroupRules;
 import io.kagami.mirror.core.GroupRules.There;
 import io.kagami.mirror.core.GroupRules.Verdict;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.core.SyncedOffset.State;
@@ -187,7 +188,13 @@ final class GroupSync {
     List<Notice> differences(String topic) {
         List<Notice> notes = new ArrayList<>(unsynced());
         notes.addAll(refused(List.of(topic)));
-        if (!succeeded.getOrDefault(topic, false)
+        // A drain has synced the offsets, perhaps under an earlier coordinator.
+        boolean drained = mirror.cluster()
+                .topic(topic)
+                .filter(local -> local.permits().contains(Permit.DRAIN))
+                .isPresent();
+        if (!drained
+                && !succeeded.getOrDefault(topic, false)
                 && !mirror.config().syncs().groups().isEmpty()) {
             notes.add(
                     (succeeded.containsKey(topic) ? StatusCode.OFFSETS_OUTDATED : StatusCode.OFFSETS_NOT_SYNCED).of());

@@ -75,6 +75,20 @@ class DrainTest {
         });
     }
 
+    @Test
+    void theReceiptOfADrainTrustsTheSyncOfAnEarlierCoordinator() {
+        mirroring(world -> {
+            world.operator.async(() -> world.operator.drain("t0", 30_000));
+            world.world.node(1).data().slow(200);
+            world.await("the stop", () -> world.topic("t0").stopping());
+            world.source.stopAll();
+            world.crash(false);
+            world.run(20_000);
+            assertThat(receipt(world, "t0").differences())
+                    .containsExactly(StatusCode.CONFIGS_NOT_READ.of().text());
+        });
+    }
+
     private static void produceEvery(MirrorWorld world, long intervalMs) {
         produce(world);
         world.world.scheduler().after(intervalMs, () -> produceEvery(world, intervalMs));
