@@ -142,7 +142,7 @@ public enum Remedy {
             "Use kagami mirrors failover with --force, which restores them here. Then push the topic again, or use kagami mirrors restore to accept the loss",
             "failover {mirror} --topics {topic} --force"),
     AWAIT_HANDOVER(
-            "Repeat the handover to wait for it. If the target is lost, kagami mirrors push with --off --force makes the topic writable again"),
+            "Repeat the handover with the names of its topics to wait for it. If the target is lost, kagami mirrors push with --off --force makes the topic writable again"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");
 
     private final String template;

@@ -451,7 +451,7 @@ public enum StatusCode {
     PUSH_OFFSETS_NOT_RESTORED(
             "these offsets were not restored, because the target refuses them or the group has committed another; set them with kafka-consumer-groups.sh: {offsets}"),
     PUSH_CONFIGS_KEPT(
-            "the target keeps the push's configs, such as unlimited retention; a later push and its end restore them"),
+            "the target's configs are left as they are, and can still be the push's, such as unlimited retention; a later push and its end restore them"),
     PUSH_CONFIGS_CHANGED("somebody else has set {configs} on the target during the push, and that stays"),
     TARGET_ACLS_NOT_LISTED(
             "the target's ACLs were not compared with this cluster's, which needs DESCRIBE on its cluster: {reason}"),
@@ -565,6 +565,8 @@ public enum StatusCode {
     NOT_HANDED_OVER(
             "the topic was not handed over within {seconds} s, and is writable on this cluster",
             Remedy.HAND_OVER_AGAIN),
+    HANDOVER_AWAITS_TOPIC(
+            "the topic is mirrored again, but it moves together with {other}, whose handover has not finished; keep its clients stopped. If the target is lost, fail it over with --force"),
     HANDOVER_PENDING(
             "the handover has not finished, and the topic is read-only on this cluster: {reason}",
             Remedy.AWAIT_HANDOVER),

@@ -304,6 +304,27 @@ class HandoverTest {
         });
     }
 
+    @Test
+    void noTopicIsReportedAsHandedOverBeforeTheLastOne() {
+        simulate(world -> {
+            String both = TOPIC + ",t1";
+            world.pushDrainedTopic();
+            world.applications.admin.createTopic("t1", 1, 1, Map.of());
+            ok(world.operator.push("t1"));
+            var handover = world.operator.async(() -> world.operator.handOver(both, HANDOVER_MS));
+            world.source.links().forEach(link -> link.delay(200, 0));
+            world.mirror.await(
+                    "the decision", () -> world.mirror.topic("t1").push().stage() == Push.Stage.HANDED_OVER);
+            var unavailable = world.source.topics.remove("t1");
+
+            assertThat(refusal(handover.join()))
+                    .containsExactly(StatusCode.HANDOVER_AWAITS_TOPIC, StatusCode.HANDOVER_PENDING);
+            world.source.topics.put("t1", unavailable);
+            assertThat(codes(ok(world.operator.handOver(both, HANDOVER_MS))))
+                    .containsExactly(StatusCode.HANDED_OVER, StatusCode.HANDED_OVER);
+        });
+    }
+
     /** A step is a metadata record, or a change on the target. The last run has more steps than the handover. */
     @Test
     void aHandoverSurvivesACrashAtEachStep() {

@@ -264,15 +264,27 @@ final class HandoverCommand implements Runnable {
                     if (more) {
                         return awaitStandby();
                     }
-                    notices.keySet().stream()
-                            .filter(name -> !isStandby(name))
-                            .forEach(name -> refusals.add(PushResults.refused(
-                                    name,
-                                    mirror.pushed(name).isPresent()
-                                            ? stages.pending(name, Push.Stage.HANDED_OVER)
-                                            : StatusCode.SUPERSEDED.of())));
+                    reportUnfinished();
                     return completedFuture(null);
                 });
+    }
+
+    /** No topic is reported as handed over while another can still return to this cluster by {@code push --off --force}. */
+    private void reportUnfinished() {
+        Optional<String> pending = notices.keySet().stream()
+                .filter(name -> !isStandby(name) && mirror.pushed(name).isPresent())
+                .findFirst();
+        for (String name : notices.keySet()) {
+            if (!isStandby(name)) {
+                refusals.add(PushResults.refused(
+                        name,
+                        mirror.pushed(name).isPresent()
+                                ? stages.pending(name, Push.Stage.HANDED_OVER)
+                                : StatusCode.SUPERSEDED.of()));
+            } else if (pending.isPresent()) {
+                refusals.add(PushResults.refused(name, StatusCode.HANDOVER_AWAITS_TOPIC.of(pending.get())));
+            }
+        }
     }
 
     private long standbys() {
