@@ -3,8 +3,8 @@ package io.kagami.broker;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterRecord.BrokerConfigChanged;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.ConfigRecord.BrokerConfigChanged;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -7,7 +7,7 @@ import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.core.adopt.Journal;
 import io.kagami.broker.core.adopt.Journal.Way;
 import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
+import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
 import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.broker.replication.StampFile;
 import io.kagami.log.DirectoryNames;

@@ -2,6 +2,7 @@ package io.kagami.broker.cluster;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.SecurityChange;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.raft.Quorum;
 import java.util.List;
@@ -76,7 +77,7 @@ public interface Cluster extends AutoCloseable {
     CompletionStage<Long> allocateProducerIds(int count);
 
     /** Changes ACLs, credentials or quotas. Returns the state just before the change. */
-    CompletionStage<SecurityState> alterSecurity(ClusterRecord.SecurityChange change);
+    CompletionStage<SecurityState> alterSecurity(SecurityChange change);
 
     Quorum quorum();
 

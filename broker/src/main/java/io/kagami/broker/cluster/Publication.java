@@ -2,7 +2,10 @@ package io.kagami.broker.cluster;
 
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.ConfigRecord;
+import io.kagami.broker.core.cluster.MirrorRecord;
 import io.kagami.broker.core.cluster.ReplicationChange;
+import io.kagami.broker.core.cluster.TopicRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -26,17 +29,17 @@ final class Publication {
         DELETION;
 
         private static final Map<Class<? extends ClusterRecord>, Kind> BATCHED = Map.ofEntries(
-                Map.entry(ClusterRecord.TopicCreated.class, START),
-                Map.entry(ClusterRecord.TopicAdopted.class, START),
+                Map.entry(TopicRecord.TopicCreated.class, START),
+                Map.entry(MirrorRecord.TopicAdopted.class, START),
                 Map.entry(ReplicationChange.MirrorsReleased.class, RELEASE),
-                Map.entry(ClusterRecord.TopicDeleted.class, DELETION),
-                Map.entry(ClusterRecord.TopicGrown.class, UPDATE),
-                Map.entry(ClusterRecord.TopicConfigChanged.class, UPDATE),
-                Map.entry(ClusterRecord.GroupConfigChanged.class, UPDATE),
-                Map.entry(ClusterRecord.LeaderEpochRaised.class, UPDATE),
-                Map.entry(ClusterRecord.LeaderEpochsRaised.class, UPDATE),
-                Map.entry(ClusterRecord.SourceIdsLearned.class, UPDATE),
-                Map.entry(ClusterRecord.OperationStored.class, UPDATE),
+                Map.entry(TopicRecord.TopicDeleted.class, DELETION),
+                Map.entry(TopicRecord.TopicGrown.class, UPDATE),
+                Map.entry(ConfigRecord.TopicConfigChanged.class, UPDATE),
+                Map.entry(ConfigRecord.GroupConfigChanged.class, UPDATE),
+                Map.entry(TopicRecord.LeaderEpochRaised.class, UPDATE),
+                Map.entry(TopicRecord.LeaderEpochsRaised.class, UPDATE),
+                Map.entry(MirrorRecord.SourceIdsLearned.class, UPDATE),
+                Map.entry(MirrorRecord.OperationStored.class, UPDATE),
                 Map.entry(ClusterRecord.ProducerIdsRaised.class, UPDATE),
                 Map.entry(ReplicationChange.IsrsChanged.class, UPDATE),
                 Map.entry(ReplicationChange.LogsTruncated.class, UPDATE),

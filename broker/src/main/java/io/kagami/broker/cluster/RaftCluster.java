@@ -3,16 +3,17 @@ package io.kagami.broker.cluster;
 import io.kagami.broker.cluster.IdentityFile.Identity;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsAllocated;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicGrown;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.Registration;
+import io.kagami.broker.core.cluster.SecurityChange;
 import io.kagami.broker.core.cluster.SecurityState;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochsRaised;
+import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
+import io.kagami.broker.core.cluster.TopicRecord.TopicGrown;
 import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.broker.heap.HeapPlan;
 import io.kagami.log.clean.Pace;
@@ -459,7 +460,7 @@ public final class RaftCluster implements Cluster {
     }
 
     @Override
-    public CompletionStage<SecurityState> alterSecurity(ClusterRecord.SecurityChange change) {
+    public CompletionStage<SecurityState> alterSecurity(SecurityChange change) {
         return propose(change, (before, after) -> before.security());
     }
 

@@ -5,7 +5,7 @@ import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
-import io.kagami.broker.core.cluster.ClusterRecord.BrokerConfigChanged;
+import io.kagami.broker.core.cluster.ConfigRecord.BrokerConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import java.util.HashMap;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
-import io.kagami.broker.core.cluster.ClusterRecord.SubscriptionChanged;
+import io.kagami.broker.core.cluster.ConfigRecord.SubscriptionChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import java.util.HashMap;
 import java.util.List;

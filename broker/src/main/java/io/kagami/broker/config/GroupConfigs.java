@@ -3,7 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
-import io.kagami.broker.core.cluster.ClusterRecord.GroupConfigChanged;
+import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.StoredGroupConfigs;
 import io.kagami.broker.core.group.ConsumerLimits;

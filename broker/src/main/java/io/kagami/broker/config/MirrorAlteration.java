@@ -4,7 +4,7 @@ import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.config.ConfigEdits.Keys;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorConfigChanged;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Access;

@@ -4,9 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorReplacement;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorsApplied;
 import io.kagami.broker.core.cluster.ClusterRules;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorReplacement;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorsApplied;
 import io.kagami.broker.core.security.Access;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.DestructiveChanges;
@@ -91,7 +91,7 @@ public final class MirrorApplication {
             return completedFuture(response);
         }
         MirrorsApplied record = new MirrorsApplied(replacements);
-        MirrorAlteration.throwIfPresent(ClusterRules.checkApplied(image, record));
+        MirrorAlteration.throwIfPresent(record.checkAgainst(image));
         return request.dryRun()
                 ? completedFuture(response)
                 : cluster.propose(record).thenApply(applied -> response);

@@ -1,7 +1,6 @@
 package io.kagami.broker.partition;
 
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
@@ -10,6 +9,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.Failure;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.Partition.Mode;

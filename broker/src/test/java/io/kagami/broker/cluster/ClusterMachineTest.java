@@ -3,10 +3,11 @@ package io.kagami.broker.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
 import io.kagami.broker.core.cluster.ClusterRecordCodec;
+import io.kagami.broker.core.cluster.MirrorRecord.DesiredSet;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.TopicChange;
+import io.kagami.broker.core.cluster.TopicRecord;
 import io.kagami.mirror.core.Desired;
 import io.kagami.raft.RaftConfig;
 import java.nio.ByteBuffer;
@@ -52,7 +53,7 @@ class ClusterMachineTest {
     }
 
     private void create(int number) {
-        commit(new ClusterRecord.TopicCreated(
+        commit(new TopicRecord.TopicCreated(
                 "t" + number, new Uuid(7, number), List.of(0), Map.of(), null, Uuid.ZERO_UUID));
     }
 
@@ -83,7 +84,7 @@ class ClusterMachineTest {
             create(number);
             commit(new ReplicationChange.TruncationsApplied(1, -1, List.of()));
         }
-        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
+        commit(new TopicRecord.TopicDeleted(new Uuid(7, 1)));
 
         publish();
 
@@ -94,8 +95,8 @@ class ClusterMachineTest {
     void aDeletionNeverSharesAChangeWithACreation() {
         create(1);
         create(2);
-        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
-        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 2)));
+        commit(new TopicRecord.TopicDeleted(new Uuid(7, 1)));
+        commit(new TopicRecord.TopicDeleted(new Uuid(7, 2)));
         create(1);
         publish();
 
@@ -111,14 +112,14 @@ class ClusterMachineTest {
             last.addAll(TopicChange.between(before, after));
         });
         for (int round = 0; round < 3_000; round++) {
-            commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
+            commit(new TopicRecord.TopicDeleted(new Uuid(7, 1)));
             create(1);
             if (round % 1_000 == 999) {
                 machine.restore(index, machine.snapshot());
             }
         }
         create(1); // refused
-        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
+        commit(new TopicRecord.TopicDeleted(new Uuid(7, 1)));
         create(1);
         assertThat(queued).hasSize(ClusterMachine.WAITING_MAX);
         publish();
@@ -128,7 +129,7 @@ class ClusterMachineTest {
                 .satisfies(change -> assertThat(change.after().incarnation()).isEqualTo(index));
         assertThat(machine.published(index)).isCompleted();
         topicCounts.clear();
-        commit(new ClusterRecord.TopicDeleted(new Uuid(7, 1)));
+        commit(new TopicRecord.TopicDeleted(new Uuid(7, 1)));
         create(1);
         publish();
         assertThat(topicCounts).as("merging ends with the backlog").containsExactly(0, 1);

@@ -5,19 +5,19 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
-import io.kagami.broker.core.cluster.ClusterRecord.SourcePinned;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
+import io.kagami.broker.core.cluster.MirrorRecord.DesiredSet;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.MirrorRecord.SourcePinned;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.TestCluster;
+import io.kagami.broker.core.cluster.TopicRecord;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochsRaised;
+import io.kagami.broker.core.cluster.TopicRecord.TopicDeleted;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.disk.FileCheck;
 import io.kagami.mirror.core.Desired;
@@ -151,9 +151,9 @@ class RaftClusterTest {
         get(cluster.propose(new LeaderEpochsRaised(List.of(new LeaderEpochRaised(mirrored, 1, 17)))));
         get(cluster.growTopic(mirrored, List.of(3), true));
         get(cluster.propose(new LeaderEpochsRaised(List.of(
-                new ClusterRecord.LeaderEpochRaised(mirrored, 0, 21),
-                new ClusterRecord.LeaderEpochRaised(mirrored, 1, 3),
-                new ClusterRecord.LeaderEpochRaised(Uuid.randomUuid(), 0, 9)))));
+                new TopicRecord.LeaderEpochRaised(mirrored, 0, 21),
+                new TopicRecord.LeaderEpochRaised(mirrored, 1, 3),
+                new TopicRecord.LeaderEpochRaised(Uuid.randomUuid(), 0, 9)))));
         assertThat(get(cluster.allocateProducerIds(1000))).isZero();
         ClusterImage before = cluster.image();
 

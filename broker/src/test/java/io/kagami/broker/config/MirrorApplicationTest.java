@@ -5,9 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.api.Admissions;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.core.cluster.ClusterRecord;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorsApplied;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.MirrorRecord;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorsApplied;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
@@ -159,7 +160,7 @@ class MirrorApplicationTest {
     @Test
     void anOmittedKeyIsDeletedButThePinAndAnOmittedMirrorStay() {
         changes(mirror("m", null, "throttle.rate", "5", "source.cluster.id", "id"));
-        propose(new ClusterRecord.SourcePinned("m", "id"));
+        propose(new MirrorRecord.SourcePinned("m", "id"));
         assertThat(changes(mirror("m", null)))
                 .containsExactly(new ConfigDiff("throttle.rate", Kind.REMOVED, false, "5", null));
         assertThat(apply(false, mirror("m", null, "source.cluster.id", "other")).errorCode())
@@ -193,7 +194,7 @@ class MirrorApplicationTest {
     @Test
     void aConcurrentChangeRefusesEverything() {
         MirrorApplication stale = application(false, mirror("new", "p"), mirror("m", "other"));
-        propose(new ClusterRecord.MirrorConfigChanged("m", Map.of("salvage", "false")));
+        propose(new MirrorRecord.MirrorConfigChanged("m", Map.of("salvage", "false")));
         assertThat(stale.run()
                         .handle((response, failure) -> Refused.codeOf(Causes.of(failure)))
                         .toCompletableFuture()

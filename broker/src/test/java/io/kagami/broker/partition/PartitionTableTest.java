@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.config.TopicConfigs;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicsOnlyImage;
 import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.partition.Partition.Mode;

@@ -8,9 +8,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.ConfigFault;
-import io.kagami.broker.core.cluster.ClusterRecord.CredentialsChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
 import io.kagami.broker.core.cluster.QuotaEntity;
+import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.broker.peer.ControllerChannel.Kind;
 import io.kagami.protocol.MirrorMessages.PollNodeMessagesRequest;

@@ -3,9 +3,9 @@ package io.kagami.broker.quota;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.QuotaEntity;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
 import io.kagami.broker.net.RequestDispatcher;
 import io.kagami.broker.net.RequestObserver;
 import io.kagami.broker.net.Session;

@@ -3,9 +3,9 @@ package io.kagami.broker.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
 import io.kagami.log.disk.CheckedText;
 import java.io.IOException;
 import java.nio.file.Files;

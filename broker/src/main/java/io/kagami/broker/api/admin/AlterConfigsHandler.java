@@ -12,7 +12,7 @@ import io.kagami.broker.config.LoggerConfigs;
 import io.kagami.broker.config.MirrorAlteration;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.config.TopicDefaults;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
+import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;

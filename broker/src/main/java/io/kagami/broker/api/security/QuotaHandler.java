@@ -4,9 +4,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.SecurityWriter;
-import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
 import io.kagami.broker.core.cluster.QuotaEntity;
 import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
 import io.kagami.broker.core.security.QuotaType;
 import io.kagami.broker.net.ErrorResponses;
 import io.kagami.broker.net.Session;

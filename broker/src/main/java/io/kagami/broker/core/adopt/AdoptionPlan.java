@@ -2,9 +2,9 @@ package io.kagami.broker.core.adopt;
 
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;

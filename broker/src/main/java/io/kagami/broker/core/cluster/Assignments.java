@@ -2,21 +2,7 @@ package io.kagami.broker.core.cluster;
 
 import io.kagami.broker.core.cluster.Incident.Affected;
 import io.kagami.broker.core.cluster.Incident.Kind;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
-import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
 import io.kagami.broker.core.cluster.ReplicationChange.IncidentsDated;
-import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
-import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
-import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
-import io.kagami.broker.core.cluster.ReplicationChange.LogsTruncated;
-import io.kagami.broker.core.cluster.ReplicationChange.LostLogsDiscarded;
-import io.kagami.broker.core.cluster.ReplicationChange.MirrorsReleased;
-import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
-import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
-import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -24,7 +10,7 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
-/** Applies one {@link ReplicationChange} to the brokers and partitions of a state. */
+/** The brokers and partitions of a state while one record changes them, with the elections and incidents that follow. */
 final class Assignments {
     private final ClusterState state;
     private final Map<String, List<PartitionImage>> changed = new HashMap<>();
@@ -37,6 +23,19 @@ final class Assignments {
         this.state = state;
         this.brokers = state.brokers();
         this.incidents = state.incidents();
+    }
+
+    /** The state before this change. */
+    ClusterState state() {
+        return state;
+    }
+
+    void setBrokers(Brokers next) {
+        brokers = next;
+    }
+
+    void dateIncidents(IncidentsDated record) {
+        incidents = incidents.dated(record);
     }
 
     Brokers brokers() {
@@ -60,69 +59,7 @@ final class Assignments {
                 .toList();
     }
 
-    void apply(long index, ReplicationChange record) {
-        if (record instanceof BrokerRegistered r) {
-            int id = r.registration().id();
-            boolean clean = r.cleanEpoch() >= 0 && r.cleanEpoch() == brokers.epoch(id);
-            brokers = brokers.register(r.registration(), index);
-            changeAll(partition -> partition.restarted(id, clean));
-        } else if (record instanceof BrokerFenced r) {
-            fence(r.broker(), true);
-        } else if (record instanceof BrokerUnfenced r) {
-            fence(r.broker(), false);
-        } else if (record instanceof BrokerUnregistered r) {
-            brokers = brokers.without(r.broker());
-            settleAll();
-        } else if (record instanceof IsrsChanged r) {
-            r.changes().forEach(each -> change(each.id(), partition -> partition.changeIsr(r.broker(), each)));
-        } else if (record instanceof ReplicasFailed r) {
-            r.partitions().forEach(id -> change(id, partition -> partition.failed(r.broker(), r.failure())));
-        } else if (record instanceof LogEndsReported r) {
-            r.reports()
-                    .forEach(each -> change(
-                            each.id(),
-                            partition -> partition.reportLogEnd(r.broker(), each.leaderEpoch(), each.end())));
-        } else if (record instanceof DirectoriesStamped r) {
-            brokers = brokers.with(brokers.node(r.broker())
-                    .orElseThrow()
-                    .withStamps(r.stamps())
-                    .withReplicasMax(r.replicasMax()));
-        } else if (record instanceof LostLogsDiscarded r) {
-            r.discards()
-                    .forEach(each -> change(
-                            each.id(), partition -> partition.discardLost(r.broker(), each.partitionEpoch(), index)));
-        } else if (record instanceof IncidentsDated r) {
-            incidents = incidents.dated(r);
-        } else if (record instanceof LeadersElected r) {
-            r.partitions()
-                    .forEach(id -> change(
-                            id, r.unclean() ? PartitionChange::allowUncleanElection : PartitionChange::electPreferred));
-        } else if (record instanceof PartitionsReassigned r) {
-            r.reassignments().stream()
-                    .filter(each ->
-                            ReplicationRules.checkReassignment(state, each).isEmpty())
-                    .forEach(each -> change(each.id(), partition -> partition.reassign(each.target(), index)));
-        } else if (record instanceof LogsTruncated r) {
-            r.points()
-                    .forEach(each -> replace(
-                            each.id(),
-                            (topic, partition) -> MirroringRules.truncated(partition, r.broker(), each, index)));
-        } else if (record instanceof TruncationsApplied r) {
-            r.applied()
-                    .forEach(each -> replace(
-                            each.id(),
-                            (topic, partition) ->
-                                    MirroringRules.truncationApplied(partition, r.broker(), each.index())));
-        } else if (record instanceof MirrorsReleased r) {
-            r.releases()
-                    .forEach(each ->
-                            replace(each.id(), (topic, partition) -> MirroringRules.released(partition, topic, each)));
-        } else {
-            throw new AssertionError(record);
-        }
-    }
-
-    private void fence(int id, boolean fenced) {
+    void fence(int id, boolean fenced) {
         brokers = brokers.with(brokers.node(id).orElseThrow().withFenced(fenced));
         settleAll();
     }
@@ -136,7 +73,7 @@ final class Assignments {
         changeTopic(topic, partition -> {});
     }
 
-    private void changeAll(Consumer<PartitionChange> event) {
+    void changeAll(Consumer<PartitionChange> event) {
         state.topics().values().forEach(topic -> changeTopic(topic, event));
     }
 
@@ -147,7 +84,7 @@ final class Assignments {
         }
     }
 
-    private void change(PartitionId id, Consumer<PartitionChange> event) {
+    void change(PartitionId id, Consumer<PartitionChange> event) {
         if (state.partition(id).isPresent()) {
             TopicImage topic = state.topic(id.topicId()).orElseThrow();
             change(topic, id.partition(), policy(topic), event);
@@ -168,7 +105,7 @@ final class Assignments {
     }
 
     /** For a change that cannot lead to an election. */
-    private void replace(PartitionId id, BiFunction<TopicImage, PartitionImage, PartitionImage> rule) {
+    void replace(PartitionId id, BiFunction<TopicImage, PartitionImage, PartitionImage> rule) {
         if (state.partition(id).isPresent()) {
             TopicImage topic = state.topic(id.topicId()).orElseThrow();
             set(topic, id.partition(), rule.apply(topic, current(topic, id.partition())));

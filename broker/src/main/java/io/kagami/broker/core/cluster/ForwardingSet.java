@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.broker.core.cluster.ClusterState.Change;
 import io.kagami.log.core.ProducerAlias;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Forwarding.Stage;
@@ -10,17 +11,23 @@ import org.apache.kafka.common.Uuid;
 /** Changes the {@link Forwarding} of those topics that are mirrored and in the expected stage. */
 public record ForwardingSet(String mirror, int term, List<Uuid> topicIds, Stage from, Stage to)
         implements ClusterRecord {
-    static final short TYPE = 64;
+    @Override
+    public RecordType type() {
+        return RecordType.FORWARDING_SET;
+    }
 
-    /** Null if the record may be applied. */
-    Refusal check(ClusterState state) {
-        return PushRules.checkTerm(state, mirror, term);
+    @Override
+    public Refusal check(ClusterState state) {
+        return ClusterRules.checkTerm(state, mirror, term);
     }
 
     /** The namespace survives {@code --off}, so that the source still recognizes a retry. */
-    List<TopicImage> apply(ClusterState state, long index) {
+    @Override
+    public void apply(Change change) {
+        ClusterState state = change.result();
+        long index = change.index;
         int fresh = 1 + Math.floorMod(Objects.hashCode(state.clusterId()) + index, ProducerAlias.NAMESPACES - 1);
-        return topicIds.stream()
+        topicIds.stream()
                 .flatMap(id -> state.topic(id).stream())
                 .filter(topic -> mirror.equals(topic.mirror())
                         && topic.mirrored()
@@ -31,12 +38,12 @@ public record ForwardingSet(String mirror, int term, List<Uuid> topicIds, Stage 
                                 ? fresh
                                 : topic.forwarding().namespace(),
                         index)))
-                .toList();
+                .forEach(change::put);
     }
 
-    void write(ByteWriter out) {
-        ClusterRecordCodec.header(out, TYPE)
-                .string(mirror)
+    @Override
+    public void write(ByteWriter out) {
+        out.string(mirror)
                 .int32(term)
                 .list(topicIds, out::uuid)
                 .string(from.name())

@@ -35,7 +35,7 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
     }
 
     /** Null if the record may be applied. */
-    static Refusal check(ClusterState state, ClusterRecord.OperationStored record) {
+    static Refusal check(ClusterState state, MirrorRecord.OperationStored record) {
         if (state.coordinatorTerm(record.mirror()) != record.term()) {
             return Refusal.of(Errors.NOT_COORDINATOR, "the mirror has a new coordinator");
         }

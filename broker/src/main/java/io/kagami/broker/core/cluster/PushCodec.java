@@ -9,8 +9,6 @@ import io.kagami.mirror.core.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.TargetMemory.Recreation;
 import io.kagami.mirror.core.TargetMemory.SavedOffset;
 import io.kagami.mirror.core.TargetMemory.SeenOffset;
-import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
-import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.protocol.status.Notice;
 import java.util.HashMap;
 import java.util.List;
@@ -24,90 +22,8 @@ import java.util.stream.Stream;
 
 /** The bytes of pushes, in metadata records and snapshots. */
 final class PushCodec {
-    static final short STARTED = 60;
-    static final short STAGES_CHANGED = 61;
-    static final short PROGRESSED = 62;
-    static final short FINISHED = 63;
-    static final short REMEMBERED = 69;
-    static final short FINISHED_RETAINING = 70;
-    static final short RESTORED = 71;
 
     private PushCodec() {}
-
-    static void write(ByteWriter out, PushRecord record) {
-        if (record instanceof PushRecord.Started r) {
-            write(ClusterRecordCodec.header(out, STARTED).uuid(r.topicId()).int32(r.term()), r.push());
-        } else if (record instanceof PushRecord.Remembered r) {
-            write(
-                    ClusterRecordCodec.header(out, REMEMBERED)
-                            .uuid(r.topicId())
-                            .string(r.mirror())
-                            .int32(r.term()),
-                    r.memory());
-        } else if (record instanceof PushRecord.StagesChanged r) {
-            ClusterRecordCodec.header(out, STAGES_CHANGED).string(r.mirror()).int32(r.term());
-            out.list(r.changes(), each -> out.uuid(each.topicId())
-                    .int64(each.expectedIndex())
-                    .string(each.stage().name())
-                    .int8(each.paused() ? 1 : 0)
-                    .int8(each.recovers() ? 1 : 0));
-        } else if (record instanceof PushRecord.Progressed r) {
-            ClusterRecordCodec.header(out, PROGRESSED).list(r.reports(), each -> {
-                out.uuid(each.partition().topicId()).int32(each.partition().partition());
-                write(out.int64(each.pushId()).int32(each.electedEpoch()), each.progress());
-            });
-        } else if (record instanceof PushRecord.Finished r) {
-            boolean retains = r.prefixes().stream().anyMatch(each -> each.copyBack() != null);
-            ClusterRecordCodec.header(out, retains ? FINISHED_RETAINING : FINISHED)
-                    .uuid(r.topicId())
-                    .int64(r.expectedIndex());
-            out.list(r.prefixes(), each -> {
-                out.int64(each.endOffset()).int32(each.lastEpoch());
-                if (retains) {
-                    write(out, each.copyBack());
-                }
-            });
-        } else if (record instanceof PushRecord.Restored r) {
-            ClusterRecordCodec.header(out, RESTORED)
-                    .list(r.logs(), each -> out.uuid(each.partition().topicId())
-                            .int32(each.partition().partition())
-                            .int32(each.electedEpoch())
-                            .int64(each.stopId())
-                            .int64(each.endOffset()));
-        } else {
-            throw new AssertionError(record);
-        }
-    }
-
-    static PushRecord read(short type, ByteReader in) {
-        return switch (type) {
-            case STARTED -> new PushRecord.Started(in.uuid(), in.int32(), readPush(in));
-            case REMEMBERED -> new PushRecord.Remembered(in.uuid(), in.string(), in.int32(), readMemory(in));
-            case STAGES_CHANGED ->
-                new PushRecord.StagesChanged(
-                        in.string(),
-                        in.int32(),
-                        in.list(() -> new StageChange(
-                                in.uuid(),
-                                in.int64(),
-                                Push.Stage.valueOf(in.string()),
-                                in.int8() != 0,
-                                in.int8() != 0)));
-            case PROGRESSED ->
-                new PushRecord.Progressed(in.list(() -> new PushRecord.Report(
-                        new PartitionId(in.uuid(), in.int32()), in.int64(), in.int32(), readProgress(in))));
-            case FINISHED, FINISHED_RETAINING ->
-                new PushRecord.Finished(
-                        in.uuid(),
-                        in.int64(),
-                        in.list(() ->
-                                new KeptPrefix(in.int64(), in.int32(), type == FINISHED ? null : readCopyBack(in))));
-            case RESTORED ->
-                new PushRecord.Restored(in.list(() -> new PushRecord.RestoredLog(
-                        new PartitionId(in.uuid(), in.int32()), in.int32(), in.int64(), in.int64())));
-            default -> throw new AssertionError(type);
-        };
-    }
 
     static void write(ByteWriter out, Push push) {
         out.string(push.mirror()).int64(push.id()).int64(push.index());
@@ -138,7 +54,7 @@ final class PushCodec {
                 in.list(() -> readProgress(in)));
     }
 
-    private static void write(ByteWriter out, PushProgress progress) {
+    static void write(ByteWriter out, PushProgress progress) {
         PushProgress.Origin origin = progress.origin();
         out.int64(origin.commonOffset()).int64(origin.startOffset()).int64(origin.fillOffset());
         out.int64(progress.compaction().leastOffset())
@@ -150,7 +66,7 @@ final class PushCodec {
                 .strings(cause.values()));
     }
 
-    private static PushProgress readProgress(ByteReader in) {
+    static PushProgress readProgress(ByteReader in) {
         return new PushProgress(
                 new PushProgress.Origin(in.int64(), in.int64(), in.int64()),
                 new PushProgress.Compaction(in.int64(), in.int64(), in.int64()),

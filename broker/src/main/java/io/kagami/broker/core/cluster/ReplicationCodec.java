@@ -3,30 +3,6 @@ package io.kagami.broker.core.cluster;
 import io.kagami.broker.core.cluster.PartitionImage.EpochStart;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.Registration.Endpoint;
-import io.kagami.broker.core.cluster.ReplicationChange.AppliedTruncation;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
-import io.kagami.broker.core.cluster.ReplicationChange.DirectoriesStamped;
-import io.kagami.broker.core.cluster.ReplicationChange.Discard;
-import io.kagami.broker.core.cluster.ReplicationChange.Failure;
-import io.kagami.broker.core.cluster.ReplicationChange.IncidentsDated;
-import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
-import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
-import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
-import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
-import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
-import io.kagami.broker.core.cluster.ReplicationChange.LogsTruncated;
-import io.kagami.broker.core.cluster.ReplicationChange.LostLogsDiscarded;
-import io.kagami.broker.core.cluster.ReplicationChange.MirrorsReleased;
-import io.kagami.broker.core.cluster.ReplicationChange.OfBroker;
-import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
-import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
-import io.kagami.broker.core.cluster.ReplicationChange.Release;
-import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
-import io.kagami.broker.core.cluster.ReplicationChange.TruncationPoint;
-import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,134 +11,11 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.Uuid;
 
-/** The bytes of {@link ReplicationChange} records, and of brokers and partitions in a snapshot. */
+/** The bytes of brokers, partitions and their parts, in metadata records and snapshots. */
 final class ReplicationCodec {
-    static final short FIRST_TYPE = 30;
-
-    /** A record's type is {@link #FIRST_TYPE} plus its position, so this list only grows at its end. */
-    private static final List<Class<? extends ReplicationChange>> TYPES = List.of(
-            BrokerRegistered.class,
-            BrokerFenced.class,
-            BrokerUnfenced.class,
-            BrokerUnregistered.class,
-            IsrsChanged.class,
-            ReplicasFailed.class,
-            LogEndsReported.class,
-            LeadersElected.class,
-            PartitionsReassigned.class,
-            LogsTruncated.class,
-            TruncationsApplied.class,
-            MirrorsReleased.class,
-            LogEndsReported.class,
-            DirectoriesStamped.class,
-            LostLogsDiscarded.class,
-            IncidentsDated.class);
-
     private ReplicationCodec() {}
 
-    static short typeOf(ReplicationChange record) {
-        Class<?> type = record.getClass();
-        return (short) (FIRST_TYPE + (hasEpochs(record) ? TYPES.lastIndexOf(type) : TYPES.indexOf(type)));
-    }
-
-    /** Log ends with their epochs have a type of their own, which nodes before metadata version 5 cannot read. */
-    private static boolean hasEpochs(ReplicationChange record) {
-        return record instanceof LogEndsReported r
-                && r.reports().stream().anyMatch(each -> !each.end().epochs().isEmpty());
-    }
-
-    static boolean knows(short type) {
-        return type >= FIRST_TYPE && type < FIRST_TYPE + TYPES.size();
-    }
-
-    static void write(ByteWriter out, ReplicationChange record) {
-        if (record instanceof OfBroker r) {
-            out.int32(r.broker()).int64(r.brokerEpoch());
-        }
-        if (record instanceof BrokerRegistered r) {
-            write(out, r.registration()).int64(r.cleanEpoch());
-        } else if (record instanceof BrokerUnregistered r) {
-            out.int32(r.broker());
-        } else if (record instanceof IsrsChanged r) {
-            out.list(
-                    r.changes(),
-                    each -> writeMap(
-                            write(out, each.id()).int32(each.partitionEpoch()),
-                            each.members(),
-                            (id, epoch) -> out.int32(id).int64(epoch)));
-        } else if (record instanceof ReplicasFailed r) {
-            out.string(r.failure().name()).list(r.partitions(), id -> write(out, id));
-        } else if (record instanceof LogEndsReported r) {
-            boolean withEpochs = hasEpochs(r);
-            out.list(
-                    r.reports(),
-                    each -> write(write(out, each.id()).int32(each.leaderEpoch()), each.end(), withEpochs));
-        } else if (record instanceof DirectoriesStamped r) {
-            writeStamps(out, r.stamps());
-            out.int32(r.replicasMax());
-        } else if (record instanceof LostLogsDiscarded r) {
-            out.list(r.discards(), each -> write(out, each.id()).int32(each.partitionEpoch()));
-        } else if (record instanceof IncidentsDated r) {
-            out.int64(r.lastNumber()).int64(r.timeMs());
-        } else if (record instanceof LeadersElected r) {
-            out.int8(r.unclean() ? 1 : 0).list(r.partitions(), id -> write(out, id));
-        } else if (record instanceof PartitionsReassigned r) {
-            out.list(r.reassignments(), each -> write(out, each.id()).list(each.target(), out::int32));
-        } else if (record instanceof LogsTruncated r) {
-            out.list(r.points(), each -> write(write(out, each.id()).int32(each.leaderEpoch()), each.truncation())
-                    .int8(each.includesLeader() ? 1 : 0));
-        } else if (record instanceof TruncationsApplied r) {
-            out.list(r.applied(), each -> write(out, each.id()).int64(each.index()));
-        } else if (record instanceof MirrorsReleased r) {
-            out.list(r.releases(), each -> write(out, each.id())
-                    .int32(each.tenure())
-                    .int64(each.stopId())
-                    .int64(each.atMs()));
-        }
-    }
-
-    static ReplicationChange read(short type, ByteReader in) {
-        return switch (type - FIRST_TYPE) {
-            case 0 -> new BrokerRegistered(readRegistration(in), in.int64());
-            case 1 -> new BrokerFenced(in.int32(), in.int64());
-            case 2 -> new BrokerUnfenced(in.int32(), in.int64());
-            case 3 -> new BrokerUnregistered(in.int32());
-            case 4 ->
-                new IsrsChanged(
-                        in.int32(),
-                        in.int64(),
-                        in.list(() -> new IsrChange(readId(in), in.int32(), readMap(in, in::int32, in::int64))));
-            case 5 ->
-                new ReplicasFailed(in.int32(), in.int64(), Failure.valueOf(in.string()), in.list(() -> readId(in)));
-            case 6 -> readLogEnds(in, false);
-            case 7 -> new LeadersElected(in.int8() != 0, in.list(() -> readId(in)));
-            case 8 -> new PartitionsReassigned(in.list(() -> new Reassignment(readId(in), in.list(in::int32))));
-            case 9 ->
-                new LogsTruncated(
-                        in.int32(),
-                        in.int64(),
-                        in.list(() -> new TruncationPoint(readId(in), in.int32(), readTruncation(in), in.int8() != 0)));
-            case 10 ->
-                new TruncationsApplied(
-                        in.int32(), in.int64(), in.list(() -> new AppliedTruncation(readId(in), in.int64())));
-            case 11 -> new MirrorsReleased(in.list(() -> new Release(readId(in), in.int32(), in.int64(), in.int64())));
-            case 12 -> readLogEnds(in, true);
-            case 13 -> new DirectoriesStamped(in.int32(), in.int64(), readMap(in, in::uuid, in::int64), in.int32());
-            case 14 ->
-                new LostLogsDiscarded(in.int32(), in.int64(), in.list(() -> new Discard(readId(in), in.int32())));
-            case 15 -> new IncidentsDated(in.int64(), in.int64());
-            default -> throw new IllegalArgumentException("type " + type + " is not a replication record");
-        };
-    }
-
-    private static LogEndsReported readLogEnds(ByteReader in, boolean withEpochs) {
-        return new LogEndsReported(
-                in.int32(),
-                in.int64(),
-                in.list(() -> new LogEndReport(readId(in), in.int32(), readLogEnd(in, withEpochs))));
-    }
-
-    private static void write(ByteWriter out, LogEnd end, boolean withEpochs) {
+    static void write(ByteWriter out, LogEnd end, boolean withEpochs) {
         out.int32(end.epoch()).int64(end.offset());
         if (withEpochs) {
             out.list(end.epochs(), start -> out.int32(start.epoch()).int64(start.offset()))
@@ -171,7 +24,7 @@ final class ReplicationCodec {
         }
     }
 
-    private static LogEnd readLogEnd(ByteReader in, boolean withEpochs) {
+    static LogEnd readLogEnd(ByteReader in, boolean withEpochs) {
         return withEpochs
                 ? new LogEnd(
                         in.int32(),
@@ -182,7 +35,7 @@ final class ReplicationCodec {
                 : new LogEnd(in.int32(), in.int64());
     }
 
-    private static void writeStamps(ByteWriter out, Map<Uuid, Long> stamps) {
+    static void writeStamps(ByteWriter out, Map<Uuid, Long> stamps) {
         writeMap(out, stamps, (directory, stamp) -> out.uuid(directory).int64(stamp));
     }
 
@@ -264,15 +117,15 @@ final class ReplicationCodec {
         return read.equals(Mirroring.NONE) ? Mirroring.NONE : read;
     }
 
-    private static ByteWriter write(ByteWriter out, Truncation truncation) {
+    static ByteWriter write(ByteWriter out, Truncation truncation) {
         return out.int64(truncation.offset()).int32(truncation.lastEpoch());
     }
 
-    private static Truncation readTruncation(ByteReader in) {
+    static Truncation readTruncation(ByteReader in) {
         return new Truncation(in.int64(), in.int32());
     }
 
-    private static ByteWriter write(ByteWriter out, Registration node) {
+    static ByteWriter write(ByteWriter out, Registration node) {
         out.int32(node.id()).uuid(node.directoryId()).int8(node.broker() ? 1 : 0);
         writeMap(out, node.endpoints(), (name, endpoint) -> out.string(name)
                 .string(endpoint.host())
@@ -283,7 +136,7 @@ final class ReplicationCodec {
                 .int32(node.version());
     }
 
-    private static Registration readRegistration(ByteReader in) {
+    static Registration readRegistration(ByteReader in) {
         return new Registration(
                 in.int32(),
                 in.uuid(),
@@ -295,20 +148,19 @@ final class ReplicationCodec {
                 in.int32());
     }
 
-    private static ByteWriter write(ByteWriter out, PartitionId id) {
+    static ByteWriter write(ByteWriter out, PartitionId id) {
         return out.uuid(id.topicId()).int32(id.partition());
     }
 
-    private static PartitionId readId(ByteReader in) {
+    static PartitionId readId(ByteReader in) {
         return new PartitionId(in.uuid(), in.int32());
     }
 
-    private static <K extends Comparable<K>, V> void writeMap(
-            ByteWriter out, Map<K, V> map, BiConsumer<K, V> writeEntry) {
+    static <K extends Comparable<K>, V> void writeMap(ByteWriter out, Map<K, V> map, BiConsumer<K, V> writeEntry) {
         out.list(new TreeMap<>(map).entrySet(), entry -> writeEntry.accept(entry.getKey(), entry.getValue()));
     }
 
-    private static <K, V> Map<K, V> readMap(ByteReader in, Supplier<K> key, Supplier<V> value) {
+    static <K, V> Map<K, V> readMap(ByteReader in, Supplier<K> key, Supplier<V> value) {
         Map<K, V> map = new HashMap<>();
         in.list(() -> map.put(key.get(), value.get()));
         return map;

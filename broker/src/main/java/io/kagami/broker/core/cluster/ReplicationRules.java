@@ -1,8 +1,5 @@
 package io.kagami.broker.core.cluster;
 
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnregistered;
-import io.kagami.broker.core.cluster.ReplicationChange.OfBroker;
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
 import java.util.List;
 import java.util.Optional;
@@ -14,22 +11,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class ReplicationRules {
     private ReplicationRules() {}
 
-    static Optional<Refusal> check(ClusterImage image, ReplicationChange record) {
-        if (record instanceof BrokerRegistered r) {
-            return checkRegistration(image, r.registration());
-        }
-        if (record instanceof BrokerUnregistered r) {
-            return checkUnregistration(image, r.broker());
-        }
-        if (record instanceof OfBroker r && image.brokers().epoch(r.broker()) != r.brokerEpoch()) {
-            return refuse(
-                    Errors.STALE_BROKER_EPOCH,
-                    "Broker " + r.broker() + " no longer has the epoch " + r.brokerEpoch() + ".");
-        }
-        return Optional.empty();
-    }
-
-    private static Optional<Refusal> checkRegistration(ClusterImage image, Registration node) {
+    static Optional<Refusal> checkRegistration(ClusterImage image, Registration node) {
         Brokers brokers = image.brokers();
         Optional<BrokerImage> known = brokers.node(node.id());
         if (node.version() < brokers.metadataVersion()) {
@@ -66,7 +48,7 @@ public final class ReplicationRules {
         return Optional.empty();
     }
 
-    private static Optional<Refusal> checkUnregistration(ClusterImage image, int id) {
+    static Optional<Refusal> checkUnregistration(ClusterImage image, int id) {
         Optional<BrokerImage> node = image.brokers().node(id);
         if (node.isEmpty()) {
             return refuse(Errors.BROKER_ID_NOT_REGISTERED, "Broker ID " + id + " is not currently registered");

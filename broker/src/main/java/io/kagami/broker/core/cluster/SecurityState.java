@@ -1,8 +1,5 @@
 package io.kagami.broker.core.cluster;
 
-import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.CredentialsChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
@@ -55,16 +52,12 @@ public final class SecurityState {
         return decoySeed.isEmpty() ? new SecurityState(acls, credentials, seed, quotas) : this;
     }
 
-    SecurityState apply(ClusterRecord.SecurityChange change) {
-        if (change instanceof AclsChanged r) {
-            return with(acls.apply(r));
-        }
-        if (change instanceof CredentialsChanged r) {
-            return new SecurityState(acls, changed(credentials, r.user(), r.changes()), decoySeed, quotas)
-                    .withDecoySeed(r.decoySeed());
-        }
-        QuotasChanged r = (QuotasChanged) change;
-        return new SecurityState(acls, credentials, decoySeed, changed(quotas, r.entity(), r.changes()));
+    SecurityState withCredentials(String user, Map<String, String> changes) {
+        return new SecurityState(acls, changed(credentials, user, changes), decoySeed, quotas);
+    }
+
+    SecurityState withQuotas(QuotaEntity entity, Map<String, String> changes) {
+        return new SecurityState(acls, credentials, decoySeed, changed(quotas, entity, changes));
     }
 
     private static <K> ChunkedMap<K, Map<String, String>> changed(

@@ -1,6 +1,6 @@
 package io.kagami.broker.core.security;
 
-import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
+import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.protocol.acl.Acl;
 import java.util.ArrayList;
 import java.util.Comparator;

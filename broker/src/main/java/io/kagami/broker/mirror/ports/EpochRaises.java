@@ -1,9 +1,9 @@
 package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.cluster.Cluster;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochsRaised;
 import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochsRaised;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import java.util.Comparator;
 import java.util.LinkedHashMap;

@@ -3,7 +3,7 @@ package io.kagami.broker.mirror.ports;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.GroupConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
-import io.kagami.broker.core.cluster.ClusterRecord.GroupConfigChanged;
+import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.StoredGroupConfigs;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroupConfigs;

@@ -14,6 +14,7 @@ import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.Registration;
 import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.cluster.TopicRecord;
 import io.kagami.broker.core.group.GroupLimits;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
@@ -216,13 +217,13 @@ final class ReplicatedWorld implements AutoCloseable {
     /** @param brokers the replicas; the first one leads */
     Replica createTopic(String name, Integer... brokers) {
         Replica replica = replicas.computeIfAbsent(name, Replica::new);
-        apply(new ClusterRecord.TopicCreated(
+        apply(new TopicRecord.TopicCreated(
                 name, Uuid.randomUuid(), List.of(0), Map.of(), null, Uuid.ZERO_UUID, List.of(List.of(brokers))));
         return replica;
     }
 
     void deleteTopic(String name) {
-        apply(new ClusterRecord.TopicDeleted(image.topics().get(name).id()));
+        apply(new TopicRecord.TopicDeleted(image.topics().get(name).id()));
     }
 
     /** Moves the broker's leaderships to the next replicas. */

@@ -7,7 +7,7 @@ import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
-import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
+import io.kagami.broker.core.cluster.MirrorRecord.DesiredSet;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorEngine;

@@ -4,17 +4,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.Push;
-import io.kagami.mirror.ports.LocalPushes.StageChange;
 import io.kagami.protocol.MirrorError;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -32,7 +28,7 @@ class ClusterStateTest {
     private ClusterState state = ClusterState.EMPTY;
 
     private static ClusterRecord topic(String name, Uuid id, String mirror, Uuid source) {
-        return new ClusterRecord.TopicCreated(name, id, List.of(3, 4), Map.of(), mirror, source);
+        return new TopicRecord.TopicCreated(name, id, List.of(3, 4), Map.of(), mirror, source);
     }
 
     private void apply(ClusterRecord... records) {
@@ -63,14 +59,14 @@ class ClusterStateTest {
         refused(Errors.INCONSISTENT_TOPIC_ID.code(), topic("c", NONE, null, NONE));
         refused(
                 Errors.INVALID_PARTITIONS.code(),
-                new ClusterRecord.TopicCreated("c", B, List.of(), Map.of(), null, NONE));
-        apply(topic("x".repeat(249), B, null, NONE), new ClusterRecord.TopicDeleted(A));
+                new TopicRecord.TopicCreated("c", B, List.of(), Map.of(), null, NONE));
+        apply(topic("x".repeat(249), B, null, NONE), new TopicRecord.TopicDeleted(A));
         apply(topic("a_b", A, null, NONE));
     }
 
     @Test
     void theTopicsOfTheCoordinatorsAreCompactedWhoeverMadeThem() {
-        ClusterRecord byHand = new ClusterRecord.TopicCreated(
+        ClusterRecord byHand = new TopicRecord.TopicCreated(
                 "__consumer_offsets",
                 A,
                 List.of(0),
@@ -85,7 +81,7 @@ class ClusterStateTest {
         for (String policy : new String[] {"delete", "compact,delete", "", null}) {
             Map<String, String> change = new HashMap<>();
             change.put("cleanup.policy", policy);
-            apply(new ClusterRecord.TopicConfigChanged(A, change));
+            apply(new ConfigRecord.TopicConfigChanged(A, change));
             assertThat(state.topics().get("__consumer_offsets").configs())
                     .as("after %s", policy)
                     .containsEntry("cleanup.policy", "compact");
@@ -95,143 +91,141 @@ class ClusterStateTest {
     @Test
     void aTopicOfASimilarNameDoesNotKeepTheBrokerFromMakingItsOwn() {
         apply(topic("__consumer.offsets", A, null, NONE), topic("__consumer_offsets", B, null, NONE));
-        apply(new ClusterRecord.TopicDeleted(A));
+        apply(new TopicRecord.TopicDeleted(A));
         refused(Errors.INVALID_TOPIC_EXCEPTION.code(), topic("__consumer.offsets", A, null, NONE));
     }
 
     @Test
     void aTopicCanBeAdoptedOnlyWhenItIsKnownToBeTheSourcesTopic() {
         apply(
-                new ClusterRecord.MirrorCreated("m", Map.of()),
-                new ClusterRecord.MirrorCreated("n", Map.of()),
+                new MirrorRecord.MirrorCreated("m", Map.of()),
+                new MirrorRecord.MirrorCreated("n", Map.of()),
                 topic("t", A, null, NONE));
-        refused(Errors.INCONSISTENT_TOPIC_ID.code(), new ClusterRecord.TopicAdopted(A, "m", B, Set.of()));
-        refused(Errors.INCONSISTENT_TOPIC_ID.code(), new ClusterRecord.TopicAdopted(A, "m", NONE, Set.of()));
-        refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), new ClusterRecord.TopicAdopted(A, "x", A, Set.of()));
-        apply(new ClusterRecord.TopicAdopted(A, "m", A, Set.of()));
+        refused(Errors.INCONSISTENT_TOPIC_ID.code(), new MirrorRecord.TopicAdopted(A, "m", B, Set.of()));
+        refused(Errors.INCONSISTENT_TOPIC_ID.code(), new MirrorRecord.TopicAdopted(A, "m", NONE, Set.of()));
+        refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), new MirrorRecord.TopicAdopted(A, "x", A, Set.of()));
+        apply(new MirrorRecord.TopicAdopted(A, "m", A, Set.of()));
         assertThat(state.topics().get("t").mirrored()).isTrue();
-        refused(
-                MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code(),
-                new ClusterRecord.TopicAdopted(A, "n", A, Set.of()));
+        refused(MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code(), new MirrorRecord.TopicAdopted(A, "n", A, Set.of()));
         apply(
-                new ClusterRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()),
-                new ClusterRecord.TopicAdopted(A, "n", A, Set.of()));
+                new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()),
+                new MirrorRecord.TopicAdopted(A, "n", A, Set.of()));
     }
 
     @Test
     void aTopicOfASourceWithoutIdsIsTakenUpAgainByItsOwnMirrorOnly() {
         apply(
-                new ClusterRecord.MirrorCreated("m", Map.of()),
+                new MirrorRecord.MirrorCreated("m", Map.of()),
                 topic("t", A, "m", NONE),
-                new ClusterRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()),
-                new ClusterRecord.TopicAdopted(A, "m", NONE, Set.of()),
-                new ClusterRecord.TopicAdopted(A, "m", B, Set.of()));
+                new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()),
+                new MirrorRecord.TopicAdopted(A, "m", NONE, Set.of()),
+                new MirrorRecord.TopicAdopted(A, "m", B, Set.of()));
         assertThat(state.topics().get("t").sourceTopicId()).isEqualTo(B);
-        refused(Errors.INCONSISTENT_TOPIC_ID.code(), new ClusterRecord.TopicAdopted(A, "m", new Uuid(9, 9), Set.of()));
-        refused(Errors.INCONSISTENT_TOPIC_ID.code(), new ClusterRecord.TopicAdopted(A, "m", NONE, Set.of()));
+        refused(Errors.INCONSISTENT_TOPIC_ID.code(), new MirrorRecord.TopicAdopted(A, "m", new Uuid(9, 9), Set.of()));
+        refused(Errors.INCONSISTENT_TOPIC_ID.code(), new MirrorRecord.TopicAdopted(A, "m", NONE, Set.of()));
     }
 
     @Test
     void anIdThatTheSourceGivesLaterIsKeptAndChangesNothingElse() {
         apply(
-                new ClusterRecord.MirrorCreated("m", Map.of()),
+                new MirrorRecord.MirrorCreated("m", Map.of()),
                 topic("t", A, "m", NONE),
                 topic("other", B, null, NONE),
-                new ClusterRecord.DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of(Permit.RECOPY)));
+                new MirrorRecord.DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of(Permit.RECOPY)));
         TopicImage before = state.topics().get("t");
         Uuid there = new Uuid(9, 9);
-        ClusterRecord learned = new ClusterRecord.SourceIdsLearned(
+        ClusterRecord learned = new MirrorRecord.SourceIdsLearned(
                 "m",
                 List.of(
-                        new ClusterRecord.SourceId(A, there),
-                        new ClusterRecord.SourceId(B, there),
-                        new ClusterRecord.SourceId(new Uuid(3, 3), there)));
+                        new MirrorRecord.SourceId(A, there),
+                        new MirrorRecord.SourceId(B, there),
+                        new MirrorRecord.SourceId(new Uuid(3, 3), there)));
         apply(learned);
         TopicImage after = state.topics().get("t");
         assertThat(after.sourceTopicId()).isEqualTo(there);
         assertThat(List.of(after.desired(), after.desiredIndex(), after.permits()))
                 .isEqualTo(List.of(before.desired(), before.desiredIndex(), before.permits()));
         assertThat(state.topics().get("other").sourceTopicId()).isEqualTo(NONE);
-        apply(new ClusterRecord.SourceIdsLearned("m", List.of(new ClusterRecord.SourceId(A, B))));
+        apply(new MirrorRecord.SourceIdsLearned("m", List.of(new MirrorRecord.SourceId(A, B))));
         assertThat(state.topics().get("t").sourceTopicId())
                 .as("the first one stays")
                 .isEqualTo(there);
-        refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), new ClusterRecord.SourceIdsLearned("x", List.of()));
+        refused(MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), new MirrorRecord.SourceIdsLearned("x", List.of()));
     }
 
     @Test
     void aSourceIsPinnedOnceAndDesiredStatesNeedTheTopicInTheMirror() {
-        apply(new ClusterRecord.MirrorCreated("m", Map.of("k", "v")), new ClusterRecord.SourcePinned("m", "s1"));
-        apply(new ClusterRecord.SourcePinned("m", "s1"));
-        refused(Errors.INCONSISTENT_CLUSTER_ID.code(), new ClusterRecord.SourcePinned("m", "s2"));
+        apply(new MirrorRecord.MirrorCreated("m", Map.of("k", "v")), new MirrorRecord.SourcePinned("m", "s1"));
+        apply(new MirrorRecord.SourcePinned("m", "s1"));
+        refused(Errors.INCONSISTENT_CLUSTER_ID.code(), new MirrorRecord.SourcePinned("m", "s2"));
         assertThat(state.mirrors().get("m").configs()).containsEntry("k", "v");
-        refused(MirrorError.CLUSTER_MIRROR_ALREADY_EXISTS.code(), new ClusterRecord.MirrorCreated("m", Map.of()));
-        refused(MirrorError.INVALID_CLUSTER_MIRROR_NAME.code(), new ClusterRecord.MirrorCreated("a b", Map.of()));
+        refused(MirrorError.CLUSTER_MIRROR_ALREADY_EXISTS.code(), new MirrorRecord.MirrorCreated("m", Map.of()));
+        refused(MirrorError.INVALID_CLUSTER_MIRROR_NAME.code(), new MirrorRecord.MirrorCreated("a b", Map.of()));
         apply(topic("t", A, null, NONE));
         refused(
                 MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code(),
-                new ClusterRecord.DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of()));
-        apply(new ClusterRecord.TopicAdopted(A, "m", A, Set.of()));
-        apply(new ClusterRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
+                new MirrorRecord.DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of()));
+        apply(new MirrorRecord.TopicAdopted(A, "m", A, Set.of()));
+        apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
         refused(
                 MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(),
-                new ClusterRecord.DesiredSet("m", List.of("t"), Desired.MIRRORING, Set.of()));
+                new MirrorRecord.DesiredSet("m", List.of("t"), Desired.MIRRORING, Set.of()));
     }
 
     @Test
     void growthsThatRaceDoNotAddUpAndEpochsOnlyRise() {
-        apply(topic("t", A, null, NONE), new ClusterRecord.TopicGrown(A, 2, List.of(9), false));
-        refused(Errors.INVALID_REQUEST.code(), new ClusterRecord.TopicGrown(A, 2, List.of(9), false));
-        apply(new ClusterRecord.LeaderEpochRaised(A, 0, 7), new ClusterRecord.LeaderEpochRaised(A, 0, 5));
+        apply(topic("t", A, null, NONE), new TopicRecord.TopicGrown(A, 2, List.of(9), false));
+        refused(Errors.INVALID_REQUEST.code(), new TopicRecord.TopicGrown(A, 2, List.of(9), false));
+        apply(new TopicRecord.LeaderEpochRaised(A, 0, 7), new TopicRecord.LeaderEpochRaised(A, 0, 5));
         assertThat(state.topics().get("t").leaderEpochs()).containsExactly(7, 4, 9);
-        refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), new ClusterRecord.LeaderEpochRaised(A, 3, 5));
-        refused(Errors.UNKNOWN_TOPIC_ID.code(), new ClusterRecord.LeaderEpochRaised(B, 0, 5));
-        apply(new ClusterRecord.LeaderEpochsRaised(List.of(
-                new ClusterRecord.LeaderEpochRaised(A, 0, 6),
-                new ClusterRecord.LeaderEpochRaised(A, 2, 12),
-                new ClusterRecord.LeaderEpochRaised(A, 9, 12),
-                new ClusterRecord.LeaderEpochRaised(B, 0, 12))));
+        refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), new TopicRecord.LeaderEpochRaised(A, 3, 5));
+        refused(Errors.UNKNOWN_TOPIC_ID.code(), new TopicRecord.LeaderEpochRaised(B, 0, 5));
+        apply(new TopicRecord.LeaderEpochsRaised(List.of(
+                new TopicRecord.LeaderEpochRaised(A, 0, 6),
+                new TopicRecord.LeaderEpochRaised(A, 2, 12),
+                new TopicRecord.LeaderEpochRaised(A, 9, 12),
+                new TopicRecord.LeaderEpochRaised(B, 0, 12))));
         assertThat(state.topics().get("t").leaderEpochs()).containsExactly(7, 4, 12);
         refused(
                 Errors.INVALID_REQUEST.code(),
-                new ClusterRecord.LeaderEpochsRaised(List.of(new ClusterRecord.LeaderEpochRaised(A, 0, -1))));
+                new TopicRecord.LeaderEpochsRaised(List.of(new TopicRecord.LeaderEpochRaised(A, 0, -1))));
         refused(
                 Errors.INVALID_REQUEST.code(),
-                new ClusterRecord.LeaderEpochsRaised(Collections.nCopies(
-                        ClusterRules.RAISES_MAX + 1, new ClusterRecord.LeaderEpochRaised(A, 0, 9))));
+                new TopicRecord.LeaderEpochsRaised(
+                        Collections.nCopies(ClusterRules.RAISES_MAX + 1, new TopicRecord.LeaderEpochRaised(A, 0, 9))));
     }
 
     @Test
     void aMirrorTopicGrowsWithItsSourceOnlyUntilItIsStopped() {
-        apply(new ClusterRecord.MirrorCreated("m", Map.of()), topic("t", A, "m", A));
-        refused(Errors.INVALID_REQUEST.code(), new ClusterRecord.TopicGrown(A, 2, List.of(0), false));
-        apply(new ClusterRecord.TopicGrown(A, 2, List.of(10), true));
-        apply(new ClusterRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
-        apply(new ClusterRecord.TopicGrown(A, 3, List.of(0), false));
+        apply(new MirrorRecord.MirrorCreated("m", Map.of()), topic("t", A, "m", A));
+        refused(Errors.INVALID_REQUEST.code(), new TopicRecord.TopicGrown(A, 2, List.of(0), false));
+        apply(new TopicRecord.TopicGrown(A, 2, List.of(10), true));
+        apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
+        apply(new TopicRecord.TopicGrown(A, 3, List.of(0), false));
         assertThat(state.topics().get("t").leaderEpochs()).hasSize(4);
     }
 
     @Test
     void aRecreatedTopicHasAnotherIncarnation() {
-        apply(new ClusterRecord.MirrorCreated("m", Map.of()), topic("t", A, "m", A));
+        apply(new MirrorRecord.MirrorCreated("m", Map.of()), topic("t", A, "m", A));
         long first = state.topics().get("t").incarnation();
         apply(
-                new ClusterRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()),
-                new ClusterRecord.TopicDeleted(A),
+                new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()),
+                new TopicRecord.TopicDeleted(A),
                 topic("t", A, "m", A));
         assertThat(state.topics().get("t").incarnation()).isGreaterThan(first);
     }
 
     @Test
     void aTopicThatComesBackWithItsIdBeginsAboveTheLeaderEpochsThatClientsHaveSeen() {
-        apply(topic("t", A, null, NONE), new ClusterRecord.LeaderEpochRaised(A, 1, 40));
-        apply(new ClusterRecord.TopicDeleted(A));
+        apply(topic("t", A, null, NONE), new TopicRecord.LeaderEpochRaised(A, 1, 40));
+        apply(new TopicRecord.TopicDeleted(A));
         assertThat(state.retired()).containsOnlyKeys(A);
         state = ClusterSnapshot.decode(ClusterSnapshot.encode(state));
         apply(topic("t", A, null, NONE));
         assertThat(state.topics().get("t").leaderEpochs()).containsExactly(41, 41);
         assertThat(state.retired()).isEmpty();
-        apply(new ClusterRecord.TopicDeleted(A), topic("t", B, null, NONE));
+        apply(new TopicRecord.TopicDeleted(A), topic("t", B, null, NONE));
         assertThat(state.topics().get("t").leaderEpochs()).containsExactly(3, 4);
     }
 
@@ -239,7 +233,7 @@ class ClusterStateTest {
     void theOldestDeletionsAreForgottenFirst() {
         for (int i = 0; i <= ClusterState.RETIRED_MAX; i++) {
             Uuid id = new Uuid(7, i);
-            apply(topic("t" + i, id, null, NONE), new ClusterRecord.TopicDeleted(id));
+            apply(topic("t" + i, id, null, NONE), new TopicRecord.TopicDeleted(id));
         }
         assertThat(state.retired())
                 .hasSize(ClusterState.RETIRED_MAX)
@@ -248,7 +242,7 @@ class ClusterStateTest {
 
         // The oldest is deleted a second time, and so becomes the newest.
         for (Uuid id : List.of(new Uuid(7, 1), new Uuid(8, 0))) {
-            apply(topic("t", id, null, NONE), new ClusterRecord.TopicDeleted(id));
+            apply(topic("t", id, null, NONE), new TopicRecord.TopicDeleted(id));
         }
         assertThat(state.retired())
                 .hasSize(ClusterState.RETIRED_MAX)
@@ -266,50 +260,6 @@ class ClusterStateTest {
                 .isEqualTo(17);
         apply(new ClusterRecord.ProducerIdsRaised(5000));
         assertThat(state.nextProducerId()).isEqualTo(5000);
-    }
-
-    @Test
-    void recordsAndSnapshotsKeepEverythingThroughTheirBytes() {
-        Map<String, String> changes = new HashMap<>();
-        changes.put("a", null);
-        changes.put("b", "ü");
-        List<ClusterRecord> records = List.of(
-                new ClusterRecord.ClusterIdSet("id"),
-                topic("t", A, "m", B),
-                topic("u", B, null, NONE),
-                new ClusterRecord.TopicDeleted(A),
-                new ClusterRecord.TopicGrown(A, 2, List.of(1, 2), true),
-                new ClusterRecord.TopicGrown(A, 2, List.of(3), false),
-                new ClusterRecord.TopicConfigChanged(A, changes),
-                new ClusterRecord.LeaderEpochRaised(A, 1, 2),
-                new ClusterRecord.MirrorCreated("m", Map.of("k", "v")),
-                new ClusterRecord.SourcePinned("m", "s"),
-                new ClusterRecord.RestoresFinished(List.of(A, B), 7),
-                new ClusterRecord.OperationStored("m", 3, OperationTableTest.running("a", "t")),
-                new ClusterRecord.SourceIdsLearned("m", List.of(new ClusterRecord.SourceId(A, B))),
-                new ClusterRecord.MirrorConfigChanged("m", changes),
-                new ClusterRecord.BrokerConfigChanged("", changes),
-                new ClusterRecord.GroupConfigChanged("g", changes),
-                new ClusterRecord.SubscriptionChanged("s", changes),
-                new ClusterRecord.MirrorDeleted("m"),
-                new ClusterRecord.TopicAdopted(A, "m", B, Set.of()),
-                new ClusterRecord.DesiredSet("m", List.of("t", "u"), Desired.PAUSED, Set.of()),
-                new ClusterRecord.LeaderEpochsRaised(List.of(
-                        new ClusterRecord.LeaderEpochRaised(A, 1, 2), new ClusterRecord.LeaderEpochRaised(B, 0, 7))),
-                new ClusterRecord.QuotasChanged(new QuotaEntity("u", null), changes),
-                new ReplicationChange.BrokerUnregistered(3),
-                new ClusterRecord.MirrorsApplied(List.of()),
-                new ClusterRecord.ProducerIdsAllocated(1000),
-                new PushRecord.StagesChanged("m", 3, List.of(new StageChange(A, 7, Push.Stage.CLOSED, true, false))),
-                new ForwardingSet("m", 3, List.of(A, B), Forwarding.Stage.OPEN, Forwarding.Stage.CLOSED),
-                new ClusterRecord.ProducerIdsRaised(1L << 40));
-        Set<Class<?>> kinds = new HashSet<>();
-        for (ClusterRecord record : records) {
-            kinds.add(record.getClass());
-            assertThat(ClusterRecordCodec.decode(ByteBuffer.wrap(ClusterRecordCodec.encode(record))))
-                    .isEqualTo(record);
-        }
-        assertThat(kinds).hasSize(ClusterRecord.class.getPermittedSubclasses().length);
     }
 
     @Test
@@ -353,7 +303,7 @@ class ClusterStateTest {
 
     @Test
     void snapshotsOfEarlierVersionsAreStillRead() {
-        apply(new ClusterRecord.MirrorCreated("m", Map.of("k", "v")), topic("t", A, "m", B));
+        apply(new MirrorRecord.MirrorCreated("m", Map.of("k", "v")), topic("t", A, "m", B));
         byte[] now = ClusterSnapshot.encode(state);
         TopicImage topic = state.topics().get("t");
         for (int version = 1; version <= 7; version++) {
@@ -398,32 +348,31 @@ class ClusterStateTest {
         String topic = "t" + number;
         Uuid id = new Uuid(1, 10 + number);
         return switch (random.nextInt(16)) {
-            case 0 -> new ClusterRecord.MirrorCreated(mirror, Map.of("k", "v" + number));
+            case 0 -> new MirrorRecord.MirrorCreated(mirror, Map.of("k", "v" + number));
             case 1, 2 -> topic(topic, id, random.nextBoolean() ? mirror : null, id);
-            case 3 -> new ClusterRecord.TopicDeleted(id);
-            case 4 -> new ClusterRecord.TopicGrown(id, 2, List.of(1), random.nextBoolean());
-            case 5 -> new ClusterRecord.TopicConfigChanged(id, Map.of("k" + number, "v"));
-            case 6 -> new ClusterRecord.LeaderEpochRaised(id, random.nextInt(3), random.nextInt(50));
-            case 7 -> new ClusterRecord.SourcePinned(mirror, "s" + random.nextInt(2));
-            case 8 -> new ClusterRecord.TopicAdopted(id, mirror, id, Set.of());
+            case 3 -> new TopicRecord.TopicDeleted(id);
+            case 4 -> new TopicRecord.TopicGrown(id, 2, List.of(1), random.nextBoolean());
+            case 5 -> new ConfigRecord.TopicConfigChanged(id, Map.of("k" + number, "v"));
+            case 6 -> new TopicRecord.LeaderEpochRaised(id, random.nextInt(3), random.nextInt(50));
+            case 7 -> new MirrorRecord.SourcePinned(mirror, "s" + random.nextInt(2));
+            case 8 -> new MirrorRecord.TopicAdopted(id, mirror, id, Set.of());
             case 9 ->
-                new ClusterRecord.DesiredSet(
+                new MirrorRecord.DesiredSet(
                         mirror,
                         List.of(topic),
                         List.of(Desired.values()).get(random.nextInt(3)),
                         random.nextBoolean() ? Set.of() : Set.of(Permit.FORCE));
             case 10 ->
-                new ClusterRecord.LeaderEpochsRaised(List.of(
-                        new ClusterRecord.LeaderEpochRaised(id, random.nextInt(3), random.nextInt(50)),
-                        new ClusterRecord.LeaderEpochRaised(id, random.nextInt(3), random.nextInt(50)),
-                        new ClusterRecord.LeaderEpochRaised(
-                                new Uuid(1, 10 + random.nextInt(6)), 0, random.nextInt(50))));
-            case 11 -> new ClusterRecord.MirrorConfigChanged(mirror, Map.of("k" + number, "w"));
+                new TopicRecord.LeaderEpochsRaised(List.of(
+                        new TopicRecord.LeaderEpochRaised(id, random.nextInt(3), random.nextInt(50)),
+                        new TopicRecord.LeaderEpochRaised(id, random.nextInt(3), random.nextInt(50)),
+                        new TopicRecord.LeaderEpochRaised(new Uuid(1, 10 + random.nextInt(6)), 0, random.nextInt(50))));
+            case 11 -> new MirrorRecord.MirrorConfigChanged(mirror, Map.of("k" + number, "w"));
             case 12 ->
-                new ClusterRecord.BrokerConfigChanged(
+                new ConfigRecord.BrokerConfigChanged(
                         random.nextBoolean() ? "" : "1", Map.of("mirror.num.replica.fetchers", "" + (1 + number)));
-            case 13 -> new ClusterRecord.GroupConfigChanged("g" + number, Map.of("k", "" + number));
-            case 14 -> new ClusterRecord.SubscriptionChanged("s" + number, Map.of("k", "" + number));
+            case 13 -> new ConfigRecord.GroupConfigChanged("g" + number, Map.of("k", "" + number));
+            case 14 -> new ConfigRecord.SubscriptionChanged("s" + number, Map.of("k", "" + number));
             default -> new ClusterRecord.ProducerIdsAllocated(10);
         };
     }

@@ -3,8 +3,7 @@ package io.kagami.broker.core.cluster;
 import static io.kagami.broker.core.cluster.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord.TopicConfigChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
+import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.PartitionImage.EpochStart;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
@@ -20,6 +19,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.LostLogsDiscarded;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
 import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
+import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

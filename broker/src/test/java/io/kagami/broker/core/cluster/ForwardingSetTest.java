@@ -21,8 +21,8 @@ class ForwardingSetTest {
 
     @BeforeEach
     void forward() {
-        cluster.apply(new ClusterRecord.MirrorCreated("m", Map.of()));
-        cluster.apply(new ClusterRecord.TopicAdopted(ID, "m", ID, Set.of()));
+        cluster.apply(new MirrorRecord.MirrorCreated("m", Map.of()));
+        cluster.apply(new MirrorRecord.TopicAdopted(ID, "m", ID, Set.of()));
         assertThat(set(TERM, Stage.OFF, Stage.OPEN).stage()).isEqualTo(Stage.OPEN);
     }
 
@@ -39,7 +39,7 @@ class ForwardingSetTest {
 
     @Test
     void onlyOneOfADrainsStopAndItsReopeningWins() {
-        ClusterRecord stop = new ClusterRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of(Permit.DRAIN));
+        ClusterRecord stop = new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of(Permit.DRAIN));
         assertThat(cluster.apply(stop)).isPresent();
         set(TERM, Stage.OPEN, Stage.CLOSED);
         assertThat(set(TERM + 1, Stage.CLOSED, Stage.OPEN).stage()).isEqualTo(Stage.CLOSED);

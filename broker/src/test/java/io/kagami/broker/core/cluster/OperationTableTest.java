@@ -55,7 +55,7 @@ class OperationTableTest {
     }
 
     private short store(StoredOperation operation) {
-        return apply(new ClusterRecord.OperationStored("m", state.coordinatorTerm("m"), operation));
+        return apply(new MirrorRecord.OperationStored("m", state.coordinatorTerm("m"), operation));
     }
 
     static StoredOperation running(String id, String topic) {
@@ -96,14 +96,14 @@ class OperationTableTest {
 
     @Test
     void anotherTermIsFenced() {
-        assertThat(apply(new ClusterRecord.OperationStored("m", state.coordinatorTerm("m") - 1, running("a", "t"))))
+        assertThat(apply(new MirrorRecord.OperationStored("m", state.coordinatorTerm("m") - 1, running("a", "t"))))
                 .isEqualTo(Errors.NOT_COORDINATOR.code());
     }
 
     @Test
     void operationsAreDeletedWithTheirMirror() {
         store(running("a", "t"));
-        apply(new ClusterRecord.MirrorDeleted("m"));
+        apply(new MirrorRecord.MirrorDeleted("m"));
         assertThat(store(ended("a", List.of()))).isEqualTo(MirrorError.UNKNOWN_CLUSTER_MIRROR.code());
         assertThat(state.operations()).isEqualTo(OperationTable.EMPTY);
     }

@@ -43,7 +43,7 @@ class PushRulesTest {
                 null);
         Push.Target target =
                 new Push.Target(TARGET_ID, 8, 9, 10, new TargetConfigs(Map.of("a", "1", "b", "2"), Set.of("b")));
-        cluster.apply(new ClusterRecord.MirrorCreated("m", Map.of()));
+        cluster.apply(new MirrorRecord.MirrorCreated("m", Map.of()));
         assertThat(cluster.apply(new PushRecord.Started(
                         ID, TERM, new Push("m", 0, 0, Stage.PREPARING, false, target, List.of(start)))))
                 .isEmpty();
@@ -105,11 +105,11 @@ class PushRulesTest {
     @Test
     void aPushedTopicStaysAsItIsUntilThePushIsOff() {
         List<ClusterRecord> changes = List.of(
-                new ClusterRecord.TopicGrown(ID, 1, List.of(0), false),
-                new ClusterRecord.TopicDeleted(ID),
-                new ClusterRecord.MirrorDeleted("m"));
+                new TopicRecord.TopicGrown(ID, 1, List.of(0), false),
+                new TopicRecord.TopicDeleted(ID),
+                new MirrorRecord.MirrorDeleted("m"));
         assertThat(changes).allMatch(change -> cluster.apply(change).isPresent());
-        assertThat(cluster.apply(new ClusterRecord.TopicAdopted(ID, "m", ID, Set.of())))
+        assertThat(cluster.apply(new MirrorRecord.TopicAdopted(ID, "m", ID, Set.of())))
                 .isPresent();
 
         cluster.apply(to(Stage.OFF, TERM));
@@ -128,9 +128,9 @@ class PushRulesTest {
         assertThat(cluster.partition().mirroring().pending().values())
                 .hasSize(3)
                 .allMatch(pending -> pending.truncation().equals(new Truncation(40, 2)));
-        cluster.apply(new ClusterRecord.DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of()));
+        cluster.apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.PAUSED, Set.of()));
         assertThat(topic().permits()).containsExactly(Permit.COPY_BACK);
-        cluster.apply(new ClusterRecord.RestoresFinished(List.of(ID), topic().desiredIndex()));
+        cluster.apply(new MirrorRecord.RestoresFinished(List.of(ID), topic().desiredIndex()));
         assertThat(topic().permits()).isEmpty();
     }
 
@@ -164,7 +164,7 @@ class PushRulesTest {
                 1, new CopyBack.Original(2, 40, 90, true, 3), new CopyBack.Pushed(41, 8, 5), List.of(1, 2), 0, -1);
         cluster.apply(to(Stage.HANDED_OVER, TERM));
         cluster.apply(new PushRecord.Finished(ID, topic().push().index(), List.of(new KeptPrefix(40, 2, copy))));
-        cluster.apply(new ClusterRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
+        cluster.apply(new MirrorRecord.DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of()));
         int elected = cluster.partition().electedEpoch();
         long stopId = topic().desiredIndex();
         for (int epoch : List.of(elected - 1, elected)) {

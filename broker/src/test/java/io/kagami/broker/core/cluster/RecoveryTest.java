@@ -3,7 +3,6 @@ package io.kagami.broker.core.cluster;
 import static io.kagami.broker.core.cluster.TestCluster.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.Incident.Kind;
 import io.kagami.broker.core.cluster.PartitionImage.LogEnd;
 import io.kagami.broker.core.cluster.Recovery.Copy;
@@ -13,6 +12,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.LogEndReport;
 import io.kagami.broker.core.cluster.ReplicationChange.LogEndsReported;
 import io.kagami.broker.core.cluster.ReplicationChange.PartitionsReassigned;
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;

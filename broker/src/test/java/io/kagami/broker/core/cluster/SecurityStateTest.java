@@ -2,11 +2,11 @@ package io.kagami.broker.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.CredentialsChanged;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorDeleted;
-import io.kagami.broker.core.cluster.ClusterRecord.QuotasChanged;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorDeleted;
+import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
+import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclResource;
 import java.nio.ByteBuffer;

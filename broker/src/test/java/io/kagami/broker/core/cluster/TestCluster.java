@@ -2,12 +2,12 @@ package io.kagami.broker.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord.TopicCreated;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerUnfenced;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
+import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
 import io.kagami.broker.metrics.PartitionCounts;
 import java.nio.ByteBuffer;
 import java.util.Arrays;

@@ -23,7 +23,7 @@ class TopicChangeTest {
     }
 
     private static ClusterRecord created(int number) {
-        return new ClusterRecord.TopicCreated("t" + number, id(number), List.of(0), Map.of(), null, Uuid.ZERO_UUID);
+        return new TopicRecord.TopicCreated("t" + number, id(number), List.of(0), Map.of(), null, Uuid.ZERO_UUID);
     }
 
     @Test
@@ -34,8 +34,8 @@ class TopicChangeTest {
             int number = random.nextInt(NAMES);
             ClusterRecord record =
                     switch (random.nextInt(4)) {
-                        case 0 -> new ClusterRecord.TopicDeleted(id(number));
-                        case 1 -> new ClusterRecord.LeaderEpochRaised(id(number), 0, random.nextInt(5));
+                        case 0 -> new TopicRecord.TopicDeleted(id(number));
+                        case 1 -> new TopicRecord.LeaderEpochRaised(id(number), 0, random.nextInt(5));
                         default -> created(number);
                     };
             ClusterState after = apply(history.get(step), record);
@@ -55,8 +55,8 @@ class TopicChangeTest {
     @Test
     void aTopicThatWasCreatedAgainCountsAsDeleted() {
         ClusterState before = apply(apply(ClusterState.EMPTY, created(1)), created(2));
-        ClusterState raised = apply(before, new ClusterRecord.LeaderEpochRaised(id(2), 0, 9));
-        ClusterState after = apply(apply(raised, new ClusterRecord.TopicDeleted(id(1))), created(1));
+        ClusterState raised = apply(before, new TopicRecord.LeaderEpochRaised(id(2), 0, 9));
+        ClusterState after = apply(apply(raised, new TopicRecord.TopicDeleted(id(1))), created(1));
 
         assertThat(TopicChange.deleted(before, raised)).isEmpty();
         assertThat(TopicChange.deleted(before, after))

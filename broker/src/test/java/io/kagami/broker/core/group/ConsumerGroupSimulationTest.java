@@ -2,7 +2,7 @@ package io.kagami.broker.core.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.TopicRecord;
 import io.kagami.broker.core.group.ConsumerGroup.Seat;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -110,10 +110,10 @@ class ConsumerGroupSimulationTest {
         if (!driver.image.topics().containsKey(name)) {
             driver.createTopic(name, 1 + random.nextInt(4));
         } else if (random.nextInt(3) == 0) {
-            driver.happens(new ClusterRecord.TopicDeleted(id));
+            driver.happens(new TopicRecord.TopicDeleted(id));
         } else {
             int count = driver.image.topics().get(name).partitions();
-            driver.happens(new ClusterRecord.TopicGrown(id, count, List.of(0), false));
+            driver.happens(new TopicRecord.TopicGrown(id, count, List.of(0), false));
         }
     }
 

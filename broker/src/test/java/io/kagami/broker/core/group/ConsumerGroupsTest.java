@@ -2,7 +2,8 @@ package io.kagami.broker.core.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord;
+import io.kagami.broker.core.cluster.ConfigRecord;
+import io.kagami.broker.core.cluster.TopicRecord;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
 import io.kagami.broker.core.group.assign.Assignor;
 import java.util.List;
@@ -192,10 +193,10 @@ class ConsumerGroupsTest {
         driver.createTopic("x-1", 2);
         settle(one);
         assertThat(one.partitions()).hasSize(6);
-        driver.happens(new ClusterRecord.TopicGrown(ShardDriver.idOf("t"), 4, List.of(0, 0), false));
+        driver.happens(new TopicRecord.TopicGrown(ShardDriver.idOf("t"), 4, List.of(0, 0), false));
         settle(one);
         assertThat(one.partitions()).hasSize(8);
-        driver.happens(new ClusterRecord.TopicDeleted(ShardDriver.idOf("x-1")));
+        driver.happens(new TopicRecord.TopicDeleted(ShardDriver.idOf("x-1")));
         settle(one);
         assertThat(one.partitions()).hasSize(6);
         assertThat(driver.shard.consumerGroup("g").regexes().get("x-.*").topics())
@@ -320,7 +321,7 @@ class ConsumerGroupsTest {
     @Test
     void aGroupMayHaveItsOwnTimes() {
         assertThat(driver.beat(join()).heartbeatIntervalMs()).isEqualTo(5_000);
-        driver.happens(new ClusterRecord.GroupConfigChanged(
+        driver.happens(new ConfigRecord.GroupConfigChanged(
                 "g", Map.of(ConsumerLimits.HEARTBEAT, "7000", ConsumerLimits.SESSION, "50000", "consumer.other", "1")));
         assertThat(one.beat(driver, true)).isEqualTo(Errors.NONE);
         assertThat(one.last.heartbeatIntervalMs()).isEqualTo(7_000);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterState;
+import io.kagami.broker.core.cluster.TopicRecord;
 import io.kagami.broker.core.shard.Allowance;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -115,7 +116,7 @@ final class ShardDriver {
     }
 
     void createTopic(String name, int partitions) {
-        happens(new ClusterRecord.TopicCreated(
+        happens(new TopicRecord.TopicCreated(
                 name, idOf(name), Collections.nCopies(partitions, 0), Map.of(), null, Uuid.ZERO_UUID));
     }
 

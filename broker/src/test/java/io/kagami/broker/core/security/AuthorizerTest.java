@@ -7,7 +7,7 @@ import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.AclTable;
-import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
+import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.protocol.acl.Acl;
 import java.util.HashSet;
 import java.util.List;

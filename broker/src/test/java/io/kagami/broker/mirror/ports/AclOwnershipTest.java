@@ -2,7 +2,7 @@ package io.kagami.broker.mirror.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
+import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.security.Authorizer;
 import io.kagami.broker.mirror.ports.AclHistory.Mirror;
 import io.kagami.broker.mirror.ports.AclHistory.Source;

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
-import io.kagami.broker.core.cluster.ClusterRecord.DesiredSet;
-import io.kagami.broker.core.cluster.ClusterRecord.MirrorCreated;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicAdopted;
-import io.kagami.broker.core.cluster.ClusterRecord.TopicDeleted;
+import io.kagami.broker.core.cluster.MirrorRecord.DesiredSet;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.MirrorRecord.TopicAdopted;
+import io.kagami.broker.core.cluster.TopicRecord.TopicDeleted;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;

@@ -12,7 +12,7 @@ import static org.apache.kafka.common.acl.AclOperation.READ;
 import static org.apache.kafka.common.acl.AclOperation.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.cluster.ClusterRecord.AclsChanged;
+import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.security.Authorizer;
 import io.kagami.broker.mirror.ports.AclHistory.Mirror;
 import io.kagami.broker.mirror.ports.AclHistory.Source;

@@ -1,0 +1,123 @@
+package io.kagami.broker.core.cluster;
+
+import io.kagami.broker.core.cluster.ClusterState.Change;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclOwners;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.protocol.Errors;
+
+/** A change of the {@link SecurityState}. */
+public sealed interface SecurityChange extends ClusterRecord {
+    SecurityState applyTo(SecurityState security);
+
+    @Override
+    default void apply(Change change) {
+        change.security = applyTo(change.security);
+    }
+
+    /** Applied atomically. The owner is a mirror's name or {@link AclTable#MANUAL}. */
+    record AclsChanged(String owner, List<Acl> added, List<Acl> removed) implements SecurityChange {
+        @Override
+        public RecordType type() {
+            return RecordType.ACLS_CHANGED;
+        }
+
+        @Override
+        public Refusal check(ClusterState state) {
+            if (AclOwners.isSystem(owner)) {
+                return state.brokers().tracksDamage()
+                        ? null
+                        : Refusal.of(
+                                Errors.UNSUPPORTED_VERSION,
+                                "This needs the same release on every node; finish the upgrade first.");
+            }
+            return owner.equals(AclTable.MANUAL) || state.mirrors().containsKey(owner)
+                    ? null
+                    : ClusterRules.unknownMirror(owner);
+        }
+
+        @Override
+        public SecurityState applyTo(SecurityState security) {
+            return security.with(security.acls().apply(this));
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.string(owner).list(added, acl -> writeAcl(out, acl)).list(removed, acl -> writeAcl(out, acl));
+        }
+
+        static AclsChanged read(ByteReader in) {
+            return new AclsChanged(in.string(), in.list(() -> readAcl(in)), in.list(() -> readAcl(in)));
+        }
+
+        private static void writeAcl(ByteWriter out, Acl acl) {
+            out.int8(acl.type().code())
+                    .string(acl.name())
+                    .int8(acl.pattern().code())
+                    .string(acl.principal())
+                    .string(acl.host())
+                    .int8(acl.operation().code())
+                    .int8(acl.permission().code());
+        }
+
+        private static Acl readAcl(ByteReader in) {
+            return Acl.fromCodes(in.int8(), in.string(), in.int8(), in.string(), in.string(), in.int8(), in.int8())
+                    .orElseThrow(() -> new IllegalArgumentException("an ACL has an unknown code"));
+        }
+    }
+
+    /**
+     * Changes the SCRAM credentials of a user.
+     *
+     * @param changes encoded credentials by mechanism name; null deletes one
+     * @param decoySeed random; used only if the state has none yet
+     */
+    record CredentialsChanged(String user, Map<String, String> changes, String decoySeed) implements SecurityChange {
+        @Override
+        public String toString() {
+            return "CredentialsChanged[" + user + ", " + changes.keySet() + "]";
+        }
+
+        @Override
+        public RecordType type() {
+            return RecordType.CREDENTIALS_CHANGED;
+        }
+
+        @Override
+        public SecurityState applyTo(SecurityState security) {
+            return security.withCredentials(user, changes).withDecoySeed(decoySeed);
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.string(user).strings(changes).string(decoySeed);
+        }
+
+        static CredentialsChanged read(ByteReader in) {
+            return new CredentialsChanged(in.string(), in.strings(), in.string());
+        }
+    }
+
+    /** A null value removes the quota with that key. */
+    record QuotasChanged(QuotaEntity entity, Map<String, String> changes) implements SecurityChange {
+        @Override
+        public RecordType type() {
+            return RecordType.QUOTAS_CHANGED;
+        }
+
+        @Override
+        public SecurityState applyTo(SecurityState security) {
+            return security.withQuotas(entity, changes);
+        }
+
+        @Override
+        public void write(ByteWriter out) {
+            out.string(entity.user()).string(entity.clientId()).strings(changes);
+        }
+
+        static QuotasChanged read(ByteReader in) {
+            return new QuotasChanged(new QuotaEntity(in.string(), in.string()), in.strings());
+        }
+    }
+}
