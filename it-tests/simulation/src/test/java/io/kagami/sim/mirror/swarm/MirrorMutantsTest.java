@@ -218,7 +218,7 @@ class MirrorMutantsTest {
                             "known.leaderEpoch() >= epoch",
                             "known.leaderEpoch() == epoch"),
                     edit(
-                            "broker/core/cluster/ClusterState",
+                            "broker/core/cluster/TopicRecord",
                             "each.epoch() > partitions.get(number).leaderEpoch()",
                             "true"),
                     edit("mirror/core/EpochFence", "Math.max(lastBatchEpoch, localEpoch)", "lastBatchEpoch")),
