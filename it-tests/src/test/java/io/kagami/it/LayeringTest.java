@@ -60,6 +60,7 @@ class LayeringTest {
                     ".credentials",
                     ".ports",
                     ".core.acl",
+                    ".core.role",
                     ".core")
             .map(ENGINE::concat)
             .toList();

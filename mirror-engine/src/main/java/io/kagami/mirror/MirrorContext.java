@@ -1,11 +1,13 @@
 package io.kagami.mirror;
 
 import io.kagami.mirror.core.CopyBack;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.StartOffsets;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleRules;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.Leadership;
@@ -148,13 +150,21 @@ public sealed class MirrorContext permits LeaderContext {
     public boolean covers(String topic) {
         return cluster()
                 .topic(topic)
-                .map(local -> name.equals(local.mirror()) && local.desired() != Desired.STOPPED)
+                .map(local -> local.role().isMirroredBy(name))
                 .orElseGet(() ->
                         config().discovery() != null && config().discovery().matches(topic));
     }
 
+    /** What the command does to the topic when it names this mirror. */
+    public Verdict decide(LocalTopic topic, Command command) {
+        return RoleRules.decide(topic.role(), command, name);
+    }
+
     public boolean isRestoring(String topic) {
-        return cluster().topic(topic).filter(LocalTopic::isRestoring).isPresent();
+        return cluster()
+                .topic(topic)
+                .filter(local -> local.role().isRestoring())
+                .isPresent();
     }
 
     /** The offsets that the topic's start position has left out. */

@@ -11,8 +11,9 @@ import io.kagami.broker.core.security.Access;
 import io.kagami.mirror.ConfigAdmission;
 import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.credentials.SecretReuse;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorError;
@@ -151,7 +152,7 @@ public final class MirrorAlteration {
     Optional<String> paused(String mirror, TopicSelector exclude) {
         List<String> topics = cluster.image().topics().values().stream()
                 .filter(topic ->
-                        mirror.equals(topic.mirror()) && topic.desired() == Desired.MIRRORING && !topic.forwarded())
+                        RoleRules.decide(topic.role(), Command.EXCLUDE, mirror).proceeds())
                 .map(TopicImage::name)
                 .filter(topic -> exclude.excludedBy(topic) != null)
                 .sorted()

@@ -190,7 +190,7 @@ public final class MirrorApplication {
         List<String> problems = DestructiveChanges.between(MirrorConfig.read(mirror.configs()), after);
         if (!problems.isEmpty()
                 && image.topics().values().stream()
-                        .anyMatch(topic -> mirror.name().equals(topic.mirror()) && topic.mirrored())) {
+                        .anyMatch(topic -> topic.role().isMirroredBy(mirror.name()))) {
             String remedy = ". To accept that, first make this change with kagami configs --alter.";
             throw new Refused(
                     Errors.POLICY_VIOLATION.code(),

@@ -100,7 +100,7 @@ public final class CoordinatorGroups {
     private static Standings ofShard(GroupShard shard, Set<String> topics, ClusterImage image) {
         Set<String> pushed = topics.stream()
                 .map(image.topics()::get)
-                .filter(topic -> topic != null && topic.pushed())
+                .filter(topic -> topic != null && topic.role().isPushed())
                 .map(TopicImage::name)
                 .collect(Collectors.toSet());
         Map<String, Standing> groups = new HashMap<>();

@@ -702,8 +702,8 @@ final class LocalPartition implements Replica {
         PartitionImage image = topicImage.partition(number);
         mirror = topicImage.mirror();
         rules = newRules;
-        handingOver = topicImage.handingOver();
-        aliasNamespace = topicImage.forwarding().namespace();
+        handingOver = topicImage.role().isHandingOver();
+        aliasNamespace = topicImage.aliasNamespace();
         stopping = image.mirroring().readOnly() && !topicImage.mirrored();
         // A node that skips images can miss the release between a stop and a new start.
         mirrorClosed &= stopping;

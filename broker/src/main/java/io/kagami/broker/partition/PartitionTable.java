@@ -323,8 +323,8 @@ public final class PartitionTable implements Partitions {
             if (!assignment.equals(existing.role().image())
                     || minIsr != existing.role().minIsr()
                     || reconfigured
-                    || topic.desired() != old.desired()
-                    || topic.handingOver() != old.handingOver()
+                    || topic.role().desired() != old.role().desired()
+                    || topic.role().isHandingOver() != old.role().isHandingOver()
                     || !Objects.equals(topic.mirror(), old.mirror())) {
                 work.add(onLoop(existing, () -> {
                     existing.follow(topic, minIsr, rules);
@@ -658,7 +658,7 @@ public final class PartitionTable implements Partitions {
     /** Compaction waits for a push, or the target could miss a tombstone. */
     private long pushedEnd(LocalPartition partition) {
         return image.topic(partition.topicId())
-                .filter(TopicImage::pushed)
+                .filter(topic -> topic.role().isPushed())
                 .map(topic ->
                         topic.push().partitions().get(partition.partition()).confirmedOffset())
                 .orElse(Long.MAX_VALUE);

@@ -13,7 +13,6 @@ import io.kagami.log.repair.Donor;
 import io.kagami.log.repair.Donor.Chunk;
 import io.kagami.log.repair.Donor.Unavailable;
 import io.kagami.mirror.core.Lifecycle;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.source.RangeReader;
@@ -108,7 +107,7 @@ final class Donors {
     /** A repeated stop writes no new desired state, so only its operation has the permit. */
     private static boolean isForcedToStop(TopicImage topic, ClusterImage image) {
         return topic.stopping()
-                && (topic.permits().contains(Permit.FORCE)
+                && (topic.role().lastStop().forced()
                         || image.operations().of(topic.mirror()).stream()
                                 .anyMatch(each ->
                                         !each.hasEnded() && each.request().forcesStopOf(topic.name())));

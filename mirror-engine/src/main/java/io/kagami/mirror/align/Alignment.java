@@ -15,7 +15,7 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.OffsetLookup.Request;
@@ -102,7 +102,7 @@ public final class Alignment {
 
     /** Finds what the first alignment of an existing topic would truncate, and changes nothing. */
     public void preview(
-            LocalTopic topic,
+            LeaderCalls.Topic topic,
             List<Integer> partitions,
             Set<Permit> permits,
             List<KnownCommon.Memory> sourceMemory,

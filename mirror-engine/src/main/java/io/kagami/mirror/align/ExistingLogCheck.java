@@ -6,7 +6,7 @@ import io.kagami.mirror.align.DivergenceFinder.Found;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
@@ -25,7 +25,7 @@ final class ExistingLogCheck {
     private final SourceCluster source;
     private final DivergenceFinder divergence;
     private final RecopyCheck recopyCheck;
-    private final LocalTopic topic;
+    private final LeaderCalls.Topic topic;
     private final Set<Permit> permits;
     private final Consumer<TruncationPreview> done;
     private final List<String> problems = new ArrayList<>();
@@ -40,7 +40,7 @@ final class ExistingLogCheck {
             SourceCluster source,
             DivergenceFinder divergence,
             RecopyCheck recopyCheck,
-            LocalTopic topic,
+            LeaderCalls.Topic topic,
             Set<Permit> permits,
             Consumer<TruncationPreview> done) {
         this.mirror = mirror;

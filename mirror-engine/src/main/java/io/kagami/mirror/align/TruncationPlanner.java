@@ -311,8 +311,8 @@ final class TruncationPlanner {
         PartitionState state = part.owner().state();
         return mirror.cluster()
                 .topic(part.id().topic())
-                .filter(topic -> (Lifecycle.onCommand(state) && topic.permits().contains(permit))
-                        || (Lifecycle.firstAlignment(state) && topic.isRestoring() && permit != Permit.RECOPY))
+                .filter(topic -> (Lifecycle.onCommand(state) && topic.role().permits(permit))
+                        || (Lifecycle.firstAlignment(state) && topic.role().isRestoring() && permit != Permit.RECOPY))
                 .isPresent();
     }
 

@@ -4,12 +4,11 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.EpochFence;
-import io.kagami.mirror.core.MetadataDiff;
-import io.kagami.mirror.core.MetadataDiff.Finding;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.role.MetadataDiff;
+import io.kagami.mirror.core.role.MetadataDiff.Finding;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
@@ -154,7 +153,7 @@ final class Discovery {
     private List<String> names() {
         List<String> names = new ArrayList<>();
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-            if (topic.desired() != Desired.STOPPED) {
+            if (topic.role().isMirrored()) {
                 names.add(topic.name());
             }
         }
@@ -195,8 +194,7 @@ final class Discovery {
         List<MetadataDiff.Local> locals = new ArrayList<>();
         Set<String> taken = new HashSet<>();
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-            locals.add(
-                    new MetadataDiff.Local(topic.name(), topic.sourceTopicId(), topic.partitions(), topic.desired()));
+            locals.add(new MetadataDiff.Local(topic.name(), topic.sourceTopicId(), topic.partitions(), topic.role()));
             taken.add(topic.name());
         }
         for (String name : onSource.keySet()) {
@@ -423,7 +421,7 @@ final class Discovery {
     /** Fails both sides if two clusters started to mirror a topic from each other concurrently. */
     private void checkLoops() {
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-            if (topic.desired() == Desired.MIRRORING) {
+            if (topic.role().isFetched()) {
                 source.mirrors().loop(topic.name()).ifPresent(loop -> fail(topic.name(), 0, loop.cause()));
             }
         }

@@ -6,6 +6,7 @@ import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,7 +40,8 @@ final class ExcludedTopics {
 
     /** Pauses all excluded topics with one metadata record. */
     void pause() {
-        Map<String, String> excluded = excluded(Desired.MIRRORING);
+        Map<String, String> excluded =
+                excluded(topic -> mirror.decide(topic, Command.EXCLUDE).proceeds());
         if (excluded.isEmpty() || pausing) {
             return;
         }
@@ -65,13 +68,11 @@ final class ExcludedTopics {
                 });
     }
 
-    /** Maps each excluded topic to the matching pattern. A forwarded topic keeps running, because its producers depend on the mirror. */
-    private Map<String, String> excluded(Desired desired) {
+    /** Maps each excluded topic to the matching pattern. */
+    private Map<String, String> excluded(Predicate<LocalTopic> candidates) {
         Map<String, String> excluded = new TreeMap<>();
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
-            String rule = topic.desired() == desired && (desired == Desired.PAUSED || !topic.isForwarded())
-                    ? mirror.config().exclude().excludedBy(topic.name())
-                    : null;
+            String rule = candidates.test(topic) ? mirror.config().exclude().excludedBy(topic.name()) : null;
             if (rule != null) {
                 excluded.put(topic.name(), rule);
             }
@@ -87,13 +88,13 @@ final class ExcludedTopics {
     /** The topics that are excluded, or probably should be; bounded. */
     List<Notice> notes() {
         List<Notice> notes = new ArrayList<>();
-        Map<String, String> paused = excluded(Desired.PAUSED);
+        Map<String, String> paused = excluded(topic -> topic.role().isPaused());
         if (!paused.isEmpty()) {
             notes.add(StatusCode.TOPICS_EXCLUDED.of(
                     Texts.list(paused.keySet(), topic -> topic + " (" + paused.get(topic) + ")", NAMED_MAX)));
         }
         List<String> vendors = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.desired() == Desired.MIRRORING && isVendorTopic(mirror.config(), topic.name()))
+                .filter(topic -> topic.role().isFetched() && isVendorTopic(mirror.config(), topic.name()))
                 .map(LocalTopic::name)
                 .sorted()
                 .toList();

@@ -6,9 +6,10 @@ import io.kagami.mirror.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -21,12 +22,15 @@ import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -35,21 +39,34 @@ record ForwardCommand(
         MirrorContext mirror, int term, SourceCluster source, PartitionLeaders leaders, StopCommands stops) {
     CompletableFuture<List<TopicResult>> run(List<LocalTopic> topics, Set<Permit> permits) {
         boolean dryRun = permits.contains(Permit.DRY_RUN);
-        return permits.contains(Permit.OFF) ? turnOff(topics, dryRun) : turnOn(topics, dryRun);
+        boolean off = permits.contains(Permit.OFF);
+        List<TopicResult> refused = new ArrayList<>();
+        List<LocalTopic> accepted = new ArrayList<>();
+        for (LocalTopic topic : topics) {
+            Verdict verdict = mirror.decide(topic, off ? Command.FORWARD_OFF : Command.FORWARD);
+            if (verdict.isRefused()) {
+                refused.add(TopicResults.refused(topic.name(), verdict.cause()));
+            } else {
+                accepted.add(topic);
+            }
+        }
+        return (off ? turnOff(accepted, dryRun) : turnOn(accepted, dryRun))
+                .thenApply(results ->
+                        Stream.concat(results.stream(), refused.stream()).toList());
     }
 
     /** Names the topics that a forward command came too early to select. They are not forwarded by themselves, because no preview has named them. */
     static List<Notice> laterTopics(Collection<LocalTopic> topics) {
         long firstIndex = topics.stream()
                 .filter(LocalTopic::isForwarded)
-                .mapToLong(topic -> topic.forwarding().index())
+                .mapToLong(topic -> topic.forwardingIndex())
                 .min()
                 .orElse(Long.MAX_VALUE);
         return TopicResults.naming(
                 StatusCode.LATER_TOPICS_READ_ONLY,
                 topics.stream()
-                        .filter(topic -> topic.desired() == Desired.MIRRORING
-                                && topic.forwarding().namespace() < 0
+                        .filter(topic -> topic.role().isFetched()
+                                && !topic.hasBeenForwarded()
                                 && topic.desiredIndex() > firstIndex)
                         .map(LocalTopic::name)
                         .sorted()
@@ -152,12 +169,16 @@ record ForwardCommand(
                     ? TopicResult.of(name, Errors.TOPIC_AUTHORIZATION_FAILED, refusal)
                     : TopicResults.invalidState(name, refusal);
         }
+        Optional<LocalTopic> now = mirror.cluster().topic(name);
         if (!dryRun
-                && mirror.cluster()
-                        .topic(name)
-                        .filter(topic -> topic.desired() != Desired.STOPPED && topic.isForwarded() != off)
+                && now.filter(topic -> topic.role().isMirrored() && topic.isForwarded() != off)
                         .isEmpty()) {
-            return TopicResults.invalidState(name, StatusCode.FORWARD_SWITCHING.of());
+            // Another command has come first.
+            return TopicResults.refused(
+                    name,
+                    now.map(topic -> mirror.decide(topic, off ? Command.FORWARD_OFF : Command.FORWARD)
+                                    .cause())
+                            .orElse(StatusCode.SUPERSEDED.of()));
         }
         if (off) {
             return TopicResult.of(name, Errors.NONE, StatusCode.FORWARD_OFF.of());

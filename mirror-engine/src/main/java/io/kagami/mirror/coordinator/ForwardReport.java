@@ -1,7 +1,6 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.ForwardStatus.Writers;
@@ -32,7 +31,7 @@ record ForwardReport(LocalTopic topic, List<ForwardStatus> partitions, SourceRea
         Writers writers = writers();
         return new ForwardedTopic(
                 topic.name(),
-                topic.forwarding().stage() == Forwarding.Stage.CLOSED ? "SWITCHING" : "FORWARDING",
+                topic.role().holdsWrites() ? "SWITCHING" : "FORWARDING",
                 writers.forwardedRecords(),
                 writers.directRecords(),
                 writers.direct(),

@@ -2,7 +2,6 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LagClock;
 import io.kagami.mirror.core.LagSample;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -113,7 +112,7 @@ final class LagCheckpoints {
         running = true;
         observeOffsets();
         List<String> active = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.desired() != Desired.STOPPED)
+                .filter(topic -> topic.role().isMirrored())
                 .map(LocalTopic::name)
                 .toList();
         leaders.clocksAhead(aheadMs -> aheadMs.forEach(this::onClock));

@@ -1,7 +1,6 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LagSample;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
@@ -65,7 +64,7 @@ final class LagMemory {
     }
 
     private boolean isActive(MirrorPartition id) {
-        return topicOf(id).filter(topic -> topic.desired() != Desired.STOPPED).isPresent();
+        return topicOf(id).filter(topic -> topic.role().isMirrored()).isPresent();
     }
 
     private static long shift(long atMs, long byMs) {

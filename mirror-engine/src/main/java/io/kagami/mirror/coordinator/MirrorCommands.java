@@ -3,6 +3,9 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleFlags;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -11,7 +14,6 @@ import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -65,19 +67,16 @@ final class MirrorCommands {
         List<String> toChange = new ArrayList<>();
         List<String> toMirror = new ArrayList<>();
         for (LocalTopic topic : selected.topics()) {
-            if (permits.contains(Permit.RECOPY) && topic.desired() == Desired.PAUSED) {
-                results.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_PAUSED.of()));
-                continue;
-            }
-            if (permits.contains(Permit.RECOPY) && topic.isForwarded()) {
-                results.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_FORWARDED.of()));
+            Verdict verdict = mirror.decide(topic, permits.contains(Permit.RECOPY) ? Command.RECOPY : Command.RECOVER);
+            if (verdict.isRefused()) {
+                results.add(TopicResults.refused(topic.name(), verdict.cause()));
                 continue;
             }
             toChange.add(topic.name());
-            if (topic.desired() == Desired.MIRRORING) {
+            if (verdict.proceeds()) {
                 toMirror.add(topic.name());
             }
-            boolean nothing = topic.desired() == Desired.PAUSED && !permits.contains(Permit.ACCEPT_CONFIG);
+            boolean nothing = verdict.isUnchanged() && !permits.contains(Permit.ACCEPT_CONFIG);
             results.add(new TopicResult(
                     topic.name(),
                     Errors.NONE.code(),
@@ -86,8 +85,7 @@ final class MirrorCommands {
                             : null));
         }
         // Partitions read the permits from this metadata record when they align.
-        Set<Permit> stored = EnumSet.of(Permit.RECOVER);
-        stored.addAll(permits);
+        Set<Permit> stored = RoleFlags.ofRecover(permits);
         outcomes.stateEpochs(
                 toMirror,
                 before -> propose(toMirror, Desired.MIRRORING, stored, response, () -> {
@@ -98,35 +96,57 @@ final class MirrorCommands {
                 }));
     }
 
-    void change(TopicSelection selected, Desired to, CompletableFuture<List<TopicResult>> response) {
-        List<TopicResult> results = new ArrayList<>(selected.refused());
-        List<String> toChange = new ArrayList<>();
+    void pause(TopicSelection selected, CompletableFuture<List<TopicResult>> response) {
         // A pause cancels a drain, also of a topic that it cannot pause.
         Set<String> cancelled = stops.cancelDrains(selected.topics().stream()
-                .filter(topic -> to == Desired.PAUSED && topic.isForwarded())
+                .filter(LocalTopic::isForwarded)
                 .map(LocalTopic::name)
                 .collect(Collectors.toSet()));
+        List<TopicResult> results = new ArrayList<>(selected.refused());
+        List<String> toPause = new ArrayList<>();
         for (LocalTopic topic : selected.topics()) {
-            String rule = to == Desired.MIRRORING ? mirror.config().exclude().excludedBy(topic.name()) : null;
-            if (rule != null && topic.desired() == Desired.PAUSED) {
-                results.add(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, StatusCode.STAYS_PAUSED.of(rule)));
-                continue;
-            }
-            if (to == Desired.PAUSED && topic.isForwarded()) {
-                results.add(TopicResults.invalidState(
-                        topic.name(),
-                        (cancelled.contains(topic.name()) ? StatusCode.DRAIN_CANCELLED : StatusCode.TOPIC_FORWARDED)
-                                .of()));
-            } else if (topic.desired() == to) {
-                String already = to == Desired.PAUSED ? "the topic was already paused" : "the topic was not paused";
-                results.add(new TopicResult(topic.name(), Errors.NONE.code(), already));
-            } else {
-                toChange.add(topic.name());
-                results.add(TopicResults.ok(topic.name()));
-            }
+            Verdict verdict = mirror.decide(topic, Command.PAUSE);
+            results.add(
+                    verdict.isRefused() && cancelled.contains(topic.name())
+                            ? TopicResults.invalidState(topic.name(), StatusCode.DRAIN_CANCELLED.of())
+                            : result(topic, verdict, "the topic was already paused", toPause));
         }
-        List<String> resumed = to == Desired.MIRRORING ? toChange : List.of();
-        propose(toChange, to, Set.of(), response, () -> outcomes.await(resumed, Map.of(), results, response));
+        propose(
+                toPause,
+                Desired.PAUSED,
+                Set.of(),
+                response,
+                () -> outcomes.await(List.of(), Map.of(), results, response));
+    }
+
+    void resume(TopicSelection selected, CompletableFuture<List<TopicResult>> response) {
+        List<TopicResult> results = new ArrayList<>(selected.refused());
+        List<String> toResume = new ArrayList<>();
+        for (LocalTopic topic : selected.topics()) {
+            Verdict verdict = mirror.decide(topic, Command.RESUME);
+            String rule = mirror.config().exclude().excludedBy(topic.name());
+            results.add(
+                    verdict.proceeds() && rule != null
+                            ? TopicResult.of(topic.name(), Errors.INVALID_REQUEST, StatusCode.STAYS_PAUSED.of(rule))
+                            : result(topic, verdict, "the topic was not paused", toResume));
+        }
+        propose(
+                toResume,
+                Desired.MIRRORING,
+                Set.of(),
+                response,
+                () -> outcomes.await(toResume, Map.of(), results, response));
+    }
+
+    /** Adds the topic to {@code changed} if the command proceeds. */
+    private static TopicResult result(LocalTopic topic, Verdict verdict, String unchanged, List<String> changed) {
+        if (verdict.isRefused()) {
+            return TopicResults.refused(topic.name(), verdict.cause());
+        }
+        if (verdict.proceeds()) {
+            changed.add(topic.name());
+        }
+        return new TopicResult(topic.name(), Errors.NONE.code(), verdict.proceeds() ? null : unchanged);
     }
 
     private void propose(

@@ -6,10 +6,10 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.Operations;
 import io.kagami.mirror.coordinator.push.Pushes;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -148,37 +148,36 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<List<TopicResult>> pause(List<String> topics, List<String> exclude) {
-        return onCurrentMetadata(
-                topics,
-                exclude,
-                pushes::pause,
-                (selected, results) -> commands.change(selected, Desired.PAUSED, results));
+        return onCurrentMetadata(Command.PAUSE, topics, exclude, pushes::pause, commands::pause);
     }
 
     @Override
     public CompletionStage<List<TopicResult>> resume(List<String> topics, List<String> exclude) {
-        return onCurrentMetadata(
-                topics,
-                exclude,
-                pushes::resume,
-                (selected, results) -> commands.change(selected, Desired.MIRRORING, results));
+        return onCurrentMetadata(Command.RESUME, topics, exclude, pushes::resume, commands::resume);
     }
 
     @Override
     public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits) {
         return onCurrentMetadata(
-                topics, exclude, pushes::recover, (selected, results) -> commands.recover(selected, permits, results));
+                Command.RECOVER,
+                topics,
+                exclude,
+                pushes::recover,
+                (selected, results) -> commands.recover(selected, permits, results));
     }
 
     @Override
     public CompletionStage<List<TopicResult>> forward(TopicRequest request) {
         return onCurrentMetadata(
+                Command.FORWARD,
                 request.topics(),
                 request.exclude(),
                 pushed -> CompletableFuture.completedFuture(pushed.stream()
                         .filter(topic -> request.topics().contains(topic.name()))
-                        .map(topic ->
-                                TopicResults.invalidState(topic.name(), StatusCode.TOPIC_PUSHED.of(mirror.name())))
+                        .flatMap(topic -> mirror.cluster().topic(topic.name()).stream())
+                        .map(topic -> TopicResults.refused(
+                                topic.name(),
+                                mirror.decide(topic, Command.FORWARD).cause()))
                         .toList()),
                 (selected, results) -> Stages.forward(
                         forwards.run(selected.topics(), request.permits())
@@ -188,6 +187,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     /** A command that finds nothing to change commits no metadata record, so a deposed coordinator would report success from stale metadata. */
     private CompletionStage<List<TopicResult>> onCurrentMetadata(
+            Command command,
             List<String> topics,
             List<String> exclude,
             Function<List<PushedTopic>, CompletableFuture<List<TopicResult>>> onPushed,
@@ -198,7 +198,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 current -> {
                     try {
                         TopicSelection selected = TopicSelection.withPushes(mirror, topics, exclude)
-                                .withoutStopped(topics);
+                                .mirrored(mirror, command, topics);
                         Stages.forward(
                                 Stages.<List<TopicResult>>of(own -> onMirrored.accept(selected, own))
                                         .thenCombine(onPushed.apply(selected.pushed()), MirrorCoordinator::concat),

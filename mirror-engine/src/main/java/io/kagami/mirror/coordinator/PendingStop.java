@@ -3,14 +3,14 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
@@ -77,7 +77,7 @@ final class PendingStop {
         }
         for (LocalTopic topic : selection.topics()) {
             // An earlier coordinator may have stopped the topic, and an operator started it again.
-            if (operation.isResumed() && topic.desired() != Desired.STOPPED && operation.precedes(topic)) {
+            if (operation.isResumed() && topic.role().isMirrored() && operation.precedes(topic)) {
                 add(TopicResults.superseded(topic.name()));
             }
         }
@@ -107,13 +107,16 @@ final class PendingStop {
             if (settled.contains(topic.name()) || alreadyStopped.contains(topic.name())) {
                 continue;
             }
-            if (topic.desired() == Desired.STOPPED) {
+            Verdict verdict = mirror.decide(topic, drains() ? Command.DRAIN : Command.FAILOVER);
+            if (verdict.isUnchanged()) {
                 onStopped(topic);
                 continue;
             }
-            Notice refusal = drains()
-                    ? drainRefusal(topic, statuses)
-                    : request.permits().contains(Permit.FORCE) ? null : forceReason(mirror, topic, statuses);
+            Notice refusal = verdict.isRefused()
+                    ? verdict.cause()
+                    : drains()
+                            ? drainRefusal(topic, statuses)
+                            : request.permits().contains(Permit.FORCE) ? null : forceReason(mirror, topic, statuses);
             if (refusal == null) {
                 operation.expiry(topic.name()).ifPresentOrElse(this::add, () -> topics.add(topic));
             } else {
@@ -124,19 +127,7 @@ final class PendingStop {
     }
 
     private void onStopped(LocalTopic topic) {
-        Push.Stage stage = mirror.pushes()
-                .find(topic.name())
-                .map(pushed -> pushed.push().stage())
-                .orElse(Push.Stage.OFF);
-        if (stage.isReadOnly()) {
-            add(TopicResults.invalidState(
-                    topic.name(),
-                    stage == Push.Stage.HANDED_OVER
-                            ? StatusCode.HANDOVER_PENDING.of("it is not mirrored again yet")
-                            : StatusCode.HANDOVER_RUNNING.of()));
-            return;
-        }
-        boolean undrained = drains() && !topic.permits().contains(Permit.DRAIN);
+        boolean undrained = drains() && !topic.role().wasDrained();
         if (undrained && operation.precedes(topic)) {
             add(TopicResults.invalidState(topic.name(), StatusCode.STOPPED_FIRST.of()));
             return;
@@ -157,16 +148,12 @@ final class PendingStop {
         if (!unknown.isEmpty()) {
             return StatusCode.STOP_OF_UNKNOWN.of(Texts.some(unknown));
         }
-        if (topic.isRestoring()) {
-            return StatusCode.RESTORE_PENDING.of();
-        }
-        if (topic.isRecopying()
-                && statuses.of(topic.name()).stream()
-                        .anyMatch(part -> (part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))
-                                || part.fetch().mirroredEnd() < mirror.handedOverOffset(part.id()))) {
-            return topic.permits().contains(Permit.COPY_BACK)
-                    ? StatusCode.STOP_OF_COPY_BACK.of()
-                    : StatusCode.STOP_OF_RECOPY.of(topic.mirror());
+        Verdict verdict = mirror.decide(topic, Command.FAILOVER).withForce(false);
+        // The mark of a recopy is removed a moment after it has caught up, and never while the source is down.
+        if (verdict.isRefused()
+                && (topic.role().isRestoring()
+                        || statuses.of(topic.name()).stream().anyMatch(part -> isRefilling(mirror, part)))) {
+            return verdict.cause();
         }
         List<String> which = statuses.of(topic.name()).stream()
                 .filter(part -> part.state() == null || part.state().unsettled())
@@ -180,14 +167,13 @@ final class PendingStop {
         return which.isEmpty() ? null : StatusCode.STOP_OF_UNALIGNED.of(Texts.some(which));
     }
 
+    private static boolean isRefilling(MirrorContext mirror, PartitionStatus part) {
+        return (part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))
+                || part.fetch().mirroredEnd() < mirror.handedOverOffset(part.id());
+    }
+
     /** Why a drain could never finish, or null. */
     private static Notice drainRefusal(LocalTopic topic, StatusSnapshot statuses) {
-        if (topic.desired() == Desired.PAUSED) {
-            return StatusCode.DRAIN_OF_PAUSED.of();
-        }
-        if (topic.isRestoring()) {
-            return StatusCode.RESTORE_PENDING.of();
-        }
         List<String> failed = statuses.of(topic.name()).stream()
                 .filter(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0)
                 .map(part -> part.id().partition() + " (" + part.state().errorMessage() + ")")

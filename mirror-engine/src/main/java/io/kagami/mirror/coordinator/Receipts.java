@@ -5,10 +5,8 @@ import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.CopyBack;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.Receipt.GroupReceipt;
 import io.kagami.mirror.core.Receipt.PartitionReceipt;
@@ -153,7 +151,7 @@ final class Receipts {
                 drained.keySet()
                         .removeIf(id -> mirror.cluster().topic(id.topic()).isEmpty());
                 List<LocalTopic> lacking = mirror.cluster().topicsOf(mirror.name()).stream()
-                        .filter(topic -> topic.desired() == Desired.STOPPED && of(topic) == null)
+                        .filter(topic -> topic.role().isStopped() && of(topic) == null)
                         .toList();
                 incomplete = !lacking.isEmpty();
                 lacking.forEach(this::consider);
@@ -167,10 +165,7 @@ final class Receipts {
     }
 
     private boolean isDue(LocalTopic topic) {
-        return topic.desired() == Desired.STOPPED
-                && of(topic) == null
-                && !inWork.contains(stopOf(topic))
-                && isReleased(topic);
+        return topic.role().isStopped() && of(topic) == null && !inWork.contains(stopOf(topic)) && isReleased(topic);
     }
 
     private boolean isReleased(LocalTopic topic) {
@@ -255,7 +250,7 @@ final class Receipts {
         for (LocalTopic topic : topics) {
             for (StopReport report : reports.get(topic.topicId())) {
                 Drain confirmed = drained.remove(report.id());
-                if (confirmed != null && topic.permits().contains(Permit.DRAIN)) {
+                if (confirmed != null && topic.role().wasDrained()) {
                     figures.put(report.id(), figures(confirmed, report.position()));
                 } else {
                     figures.put(report.id(), report.before().figures());
@@ -408,8 +403,8 @@ final class Receipts {
                 topic.desiredIndex(),
                 source.pinned(),
                 stoppedAtMs(all),
-                topic.permits().contains(Permit.DRAIN),
-                topic.permits().contains(Permit.FORCE),
+                topic.role().wasDrained(),
+                topic.role().lastStop().forced(),
                 partitions,
                 groups.rows(),
                 differences(topic, starts, defects),

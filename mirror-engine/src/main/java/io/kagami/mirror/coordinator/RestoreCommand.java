@@ -3,11 +3,12 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.sync.FailoverChanges;
@@ -83,10 +84,13 @@ final class RestoreCommand implements Runnable, TopicStarter.Observer {
         }
         int matched = selection.refused().size();
         for (LocalTopic topic : selection.topics()) {
-            if (topic.desired() == Desired.STOPPED) {
-                toStart.add(topic.name());
-            } else if (topic.isRestoring()) {
+            Verdict verdict = mirror.decide(topic, Command.RESTORE);
+            if (verdict.isRefused()) {
+                operation.add(TopicResults.refused(topic.name(), verdict.cause()));
+            } else if (verdict.proceeds() && topic.role().isMirrored()) {
                 unfinished.put(topic.name(), new ArrayList<>());
+            } else if (verdict.proceeds()) {
+                toStart.add(topic.name());
             } else if (request.topics().contains(topic.name()) || operation.precedes(topic)) {
                 operation.add(TopicResult.of(topic.name(), Errors.NONE, StatusCode.NOTHING_TO_RESTORE.of()));
             } else {
@@ -108,7 +112,7 @@ final class RestoreCommand implements Runnable, TopicStarter.Observer {
                 unfinished.put(topic, groupChanges(groups));
                 mirror.cluster()
                         .topic(topic)
-                        .filter(local -> local.permits().contains(Permit.DRAIN))
+                        .filter(local -> local.role().wasDrained())
                         .ifPresent(drained -> unfinished.get(topic).add(StatusCode.RESTORE_OF_DRAINED.of()));
             } else {
                 operation.add(TopicResults.invalidState(
@@ -154,7 +158,7 @@ final class RestoreCommand implements Runnable, TopicStarter.Observer {
         }
         return mirror.cluster()
                 .topic(name)
-                .filter(topic -> !topic.isRestoring())
+                .filter(topic -> !topic.role().isRestoring())
                 .flatMap(topic -> operation.precedes(topic)
                         ? Optional.of(TopicResults.superseded(name))
                         : operation.expiry(name));
@@ -166,7 +170,7 @@ final class RestoreCommand implements Runnable, TopicStarter.Observer {
         String topic = result.topic();
         boolean created = mirror.cluster()
                 .topic(topic)
-                .filter(local -> local.isRestoring() || local.desired() == Desired.STOPPED)
+                .filter(local -> local.role().isRestoring() || local.role().isStopped())
                 .isEmpty();
         if (result.errorCode() != 0) {
             settle(result);
@@ -191,7 +195,7 @@ final class RestoreCommand implements Runnable, TopicStarter.Observer {
                     .orElse(null);
             if (topic == null) {
                 settle(TopicResults.superseded(name));
-            } else if (!topic.isRestoring()) {
+            } else if (!topic.role().isRestoring()) {
                 restored.add(name);
             } else if (restores.pending(topic).needsOperator() || operation.idleMs() >= IDLE_MS) {
                 settle(TopicResults.invalidState(

@@ -2,10 +2,10 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Lifecycle;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.role.TopicRole.Refill;
+import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
@@ -68,8 +68,9 @@ final class Restores {
 
     private void poll() {
         List<LocalTopic> topics = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.permits().stream().anyMatch(Permit::lastsUntilCaughtUp)
-                        || (topic.isRecopying() && mirror.cluster().hasFormat8()))
+                .filter(topic -> topic.role().refill() == Refill.RECOPY
+                        ? mirror.cluster().hasFormat8()
+                        : topic.role().refill() != Refill.NONE)
                 .toList();
         firstSeenMs.keySet().retainAll(new HashSet<>(topics));
         pending.keySet().retainAll(firstSeenMs.keySet());
@@ -84,8 +85,9 @@ final class Restores {
                 behind(topic, statuses).ifPresentOrElse(why -> pending.put(topic, why), () -> caughtUp.add(topic));
             }
             caughtUp.removeIf(topic -> !mirror.cluster().topic(topic.name()).equals(Optional.of(topic)));
-            List<String> restoring =
-                    names(caughtUp.stream().filter(LocalTopic::isRestoring).toList());
+            List<String> restoring = names(caughtUp.stream()
+                    .filter(topic -> topic.role().isRestoring())
+                    .toList());
             if (caughtUp.isEmpty()) {
                 mirror.executor().after(leaders.pollMs(POLL_MS), this::poll);
             } else if (restoring.isEmpty()) {
@@ -101,7 +103,7 @@ final class Restores {
     }
 
     private Optional<Pending> behind(LocalTopic topic, StatusSnapshot statuses) {
-        if (topic.desired() == Desired.PAUSED) {
+        if (topic.role().isPaused()) {
             return Optional.of(new Pending(StatusCode.TOPIC_PAUSED.of().cause(), true, 0));
         }
         long sinceMs = mirror.executor().nowMs() - (mirror.executor().elapsedMs() - firstSeenMs.get(topic));
@@ -126,10 +128,10 @@ final class Restores {
     private boolean hasCaughtUp(LocalTopic topic, PartitionStatus part, long sinceMs) {
         if (part.phase() != Phase.MIRRORING
                 || part.fetch().mirroredEnd() < mirror.handedOverOffset(part.id())
-                || (topic.permits().contains(Permit.RECOVER) && part.state().recoveryIndex() < topic.desiredIndex())) {
+                || (topic.role().trigger() == Trigger.RECOVER && part.state().recoveryIndex() < topic.desiredIndex())) {
             return false;
         }
-        return (topic.isRestoring() || topic.permits().contains(Permit.COPY_BACK))
+        return topic.role().refill() != Refill.RECOPY
                 ? part.fetch().completeAtMs() >= sinceMs
                 : Lifecycle.isRecopied(part.state());
     }

@@ -3,7 +3,6 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
@@ -59,7 +58,7 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
     @Override
     public void run() {
         Set<String> stopped = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.desired() == Desired.STOPPED)
+                .filter(topic -> topic.role().isStopped())
                 .map(LocalTopic::name)
                 .collect(Collectors.toSet());
         starter.start(
@@ -92,12 +91,12 @@ final class StartCommand implements Runnable, TopicStarter.Observer {
         if (topic == null) {
             return Optional.empty();
         }
-        if (topic.mirror() == null || topic.desired() == Desired.STOPPED) {
+        if (!topic.role().isMirrored()) {
             return operation.precedes(topic) ? Optional.of(TopicResults.superseded(name)) : operation.expiry(name);
         }
         boolean startedByPredecessor = operation.isResumed()
                 && operation.precedes(topic)
-                && topic.desired() == Desired.MIRRORING
+                && topic.role().isFetched()
                 && mirror.name().equals(topic.mirror());
         return startedByPredecessor ? Optional.of(TopicResults.ok(name)) : Optional.empty();
     }

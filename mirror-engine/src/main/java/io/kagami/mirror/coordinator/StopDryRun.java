@@ -2,7 +2,6 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.ReceiptText;
@@ -82,7 +81,7 @@ final class StopDryRun {
     /** Only two reads of the end offsets show the producers of a topic that is not forwarded. */
     private void watchSource() {
         List<LocalTopic> topics = stop.selection().topics().stream()
-                .filter(topic -> topic.desired() == Desired.MIRRORING && !topic.isForwarded())
+                .filter(topic -> topic.role().isFetched() && !topic.isForwarded())
                 .toList();
         if (!stop.drains() || topics.isEmpty() || !source.isReachable()) {
             readSource();

@@ -73,11 +73,7 @@ final class Switchovers {
             LocalTopic topic = delta.after();
             closed.compute(
                     delta.name(),
-                    (name, before) -> topic != null
-                                    && topic.isForwarded()
-                                    && topic.forwarding().stage() == Stage.CLOSED
-                            ? topic
-                            : null);
+                    (name, before) -> topic != null && topic.role().holdsWrites() ? topic : null);
         }
         owners.values().removeIf(owner -> !owner.getAsBoolean());
         if (!watching && !closed.isEmpty()) {
@@ -184,7 +180,7 @@ final class Switchovers {
         LocalTopic topic = closed.get(status.id().topic());
         require(status.problem() == null, status.id(), status.problem());
         require(
-                topic != null && topic.forwarding().index() == status.index(),
+                topic != null && topic.forwardingIndex() == status.index(),
                 status.id(),
                 "another command has changed the topic");
         require(!status.fenced(), status.id(), "a write without a response may still reach the source");

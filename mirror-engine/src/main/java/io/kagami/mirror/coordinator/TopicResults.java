@@ -27,6 +27,16 @@ final class TopicResults {
         return new TopicResult(topic, MirrorError.INVALID_CLUSTER_MIRROR_STATE.code(), cause.text(), List.of(cause));
     }
 
+    /** The refusal of a {@link io.kagami.mirror.core.role.Verdict}, with the error code that released clients expect for its cause. */
+    static TopicResult refused(String topic, Notice cause) {
+        MirrorError error = cause.is(StatusCode.TOPIC_IN_OTHER_MIRROR)
+                ? MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR
+                : cause.is(StatusCode.TOPIC_NOT_IN_MIRROR)
+                        ? MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR
+                        : MirrorError.INVALID_CLUSTER_MIRROR_STATE;
+        return new TopicResult(topic, error.code(), cause.text(), List.of(cause));
+    }
+
     static TopicResult superseded(String topic) {
         return invalidState(topic, StatusCode.SUPERSEDED.of());
     }

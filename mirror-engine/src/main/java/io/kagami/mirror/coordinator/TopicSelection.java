@@ -1,12 +1,11 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
-import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -49,18 +48,15 @@ record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused, List<P
                 pushed);
     }
 
-    /** A stopped topic is refused if it is named, and skipped by a pattern. */
-    TopicSelection withoutStopped(List<String> words) {
+    /** Leaves out the topics that are not mirrored. The command's refusal of one is reported if it is named, and not if a pattern matches it. */
+    TopicSelection mirrored(MirrorContext mirror, Command command, List<String> words) {
         List<TopicResult> results = new ArrayList<>(refused);
         topics.stream()
-                .filter(topic -> topic.desired() == Desired.STOPPED && words.contains(topic.name()))
-                .forEach(topic -> results.add(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_STOPPED.of())));
+                .filter(topic -> !topic.role().isMirrored() && words.contains(topic.name()))
+                .forEach(topic -> results.add(TopicResults.refused(
+                        topic.name(), mirror.decide(topic, command).cause())));
         return new TopicSelection(
-                topics.stream()
-                        .filter(topic -> topic.desired() != Desired.STOPPED)
-                        .toList(),
-                results,
-                pushed);
+                topics.stream().filter(topic -> topic.role().isMirrored()).toList(), results, pushed);
     }
 
     private static TopicSelection among(
@@ -76,16 +72,13 @@ record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused, List<P
             if (name && destination.containsKey(word)) {
                 selected.put(word, destination.get(word));
             } else if (name) {
-                boolean exists = mirror.cluster().topic(word).isPresent();
                 refused.add(
-                        new TopicResult(
-                                word,
-                                exists
-                                        ? MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code()
-                                        : Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
-                                exists
-                                        ? "the topic does not belong to mirror " + mirror.name()
-                                        : "the topic does not exist on the destination; check its name, or start mirroring it first"));
+                        mirror.cluster().topic(word).isPresent()
+                                ? TopicResults.refused(word, StatusCode.TOPIC_NOT_IN_MIRROR.of(mirror.name()))
+                                : new TopicResult(
+                                        word,
+                                        Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
+                                        "the topic does not exist on the destination; check its name, or start mirroring it first"));
             } else {
                 TopicSelector pattern = selector(List.of(word), exclude);
                 List<LocalTopic> matching = destination.values().stream()

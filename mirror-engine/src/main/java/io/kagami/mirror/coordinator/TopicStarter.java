@@ -1,22 +1,20 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.DiscoveredTopics;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.sync.AclGate;
 import io.kagami.mirror.sync.TopicOverrides;
-import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
@@ -224,7 +222,7 @@ final class TopicStarter {
             return false;
         }
         Optional<LocalTopic> local = mirror.cluster().topic(topic);
-        return local.isEmpty() || local.get().mirror() == null || local.get().desired() != Desired.STOPPED;
+        return local.isEmpty() || !local.get().role().isStopped();
     }
 
     /** Starts the topics, a few at a time; {@code done} gets one result each. */
@@ -401,31 +399,21 @@ final class TopicStarter {
             starts.resolve(topic, configs, done, (all, then) -> create(topic, all, start, then));
             return;
         }
-        Optional<Push> push =
-                mirror.pushes().find(topic.name()).map(PushedTopic::push).filter(Push::isActive);
-        if (push.isPresent()) {
-            done.accept(TopicResults.invalidState(
-                    topic.name(), StatusCode.TOPIC_PUSHED.of(push.get().mirror())));
+        LocalTopic destination = local.get();
+        Verdict verdict = mirror.decide(destination, Command.START);
+        if (verdict.isRefused()) {
+            done.accept(TopicResults.refused(topic.name(), verdict.cause()));
             return;
         }
-        LocalTopic destination = local.get();
-        if (destination.mirror() != null && destination.desired() != Desired.STOPPED) {
-            if (!destination.mirror().equals(mirror.name())) {
-                done.accept(new TopicResult(
-                        topic.name(),
-                        MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code(),
-                        "the topic belongs to mirror " + destination.mirror()));
-            } else if (destination.desired() == Desired.PAUSED) {
-                done.accept(TopicResults.invalidState(topic.name(), StatusCode.TOPIC_PAUSED.of()));
-            } else if (permits.contains(Permit.RECOPY)) {
-                done.accept(TopicResults.invalidState(
-                        topic.name(), StatusCode.ALREADY_MIRRORED.of(mirror.name(), topic.name())));
-            } else {
-                done.accept(new TopicResult(
-                        topic.name(),
-                        (short) 0,
-                        permits.contains(Permit.DRY_RUN) ? "the topic is already mirrored" : null));
-            }
+        if (verdict.isUnchanged()) {
+            done.accept(
+                    permits.contains(Permit.RECOPY)
+                            ? TopicResults.invalidState(
+                                    topic.name(), StatusCode.ALREADY_MIRRORED.of(mirror.name(), topic.name()))
+                            : new TopicResult(
+                                    topic.name(),
+                                    (short) 0,
+                                    permits.contains(Permit.DRY_RUN) ? "the topic is already mirrored" : null));
             return;
         }
         Uuid known = destination.sourceTopicId() == null
@@ -493,10 +481,13 @@ final class TopicStarter {
     private boolean startedMeanwhile(ClusterMetadata.Topic topic, Set<Permit> permits) {
         return mirror.cluster()
                 .topic(topic.name())
-                .filter(destination ->
-                        mirror.name().equals(destination.mirror()) && destination.desired() == Desired.MIRRORING)
+                .filter(destination -> mirror.name().equals(destination.mirror())
+                        && destination.role().isFetched())
                 .filter(destination -> destination.sourceTopicId().equals(topic.topicId()))
-                .filter(destination -> destination.permits().containsAll(permits))
+                .filter(destination -> permits.stream()
+                        .allMatch(permit -> permit == Permit.RESTORE
+                                ? destination.role().isRestoring()
+                                : destination.role().permits(permit)))
                 .isPresent();
     }
 }

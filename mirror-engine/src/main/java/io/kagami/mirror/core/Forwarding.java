@@ -15,8 +15,4 @@ public record Forwarding(Stage stage, int namespace, long index) {
         /** A drain is proving the end offsets, so writes wait. */
         CLOSED
     }
-
-    public boolean isOn() {
-        return stage != Stage.OFF;
-    }
 }

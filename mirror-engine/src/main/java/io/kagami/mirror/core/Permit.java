@@ -1,6 +1,9 @@
 package io.kagami.mirror.core;
 
-/** What an operator allowed beyond the usual when he started, stopped or recovered topics. The names are those of the options. */
+/**
+ * The options of commands, and the marks that the metadata stores beside them. The names are stored and sent between nodes. Code that needs to know
+ * what is stored for a topic asks its {@link io.kagami.mirror.core.role.TopicRole}.
+ */
 public enum Permit {
     /** Records that are here and not at the source may be cut. */
     TRUNCATE_LOCAL("truncate-local"),
@@ -35,16 +38,6 @@ public enum Permit {
 
     Permit(String option) {
         this.option = option;
-    }
-
-    /** Whether it stays until the topic has caught up or is stopped. */
-    public boolean lastsUntilCaughtUp() {
-        return this == RESTORE || this == COPY_BACK || this == RECOPYING;
-    }
-
-    /** Whether it lets an alignment empty a log in order to copy it again. */
-    public boolean emptiesLog() {
-        return this == RECOPY || this == FROM_SCRATCH;
     }
 
     /** As spelled on the command line and on the wire. */

@@ -65,7 +65,7 @@ public final class ForwardLeader {
                 && (after == null || !after.topicId().equals(delta.before().topicId()))) {
             mirror.partitionsOf(delta.before()).forEach(epochsBeforeForwarding::remove);
         }
-        if (after == null || after.forwarding().namespace() >= 0) {
+        if (after == null || after.hasBeenForwarded()) {
             return;
         }
         Map<MirrorPartition, Integer> epochs = new HashMap<>();
@@ -87,10 +87,7 @@ public final class ForwardLeader {
                 return null;
             }
             partition = new PartitionForward(
-                    context,
-                    id,
-                    topic.forwarding().namespace(),
-                    epochsBeforeForwarding.getOrDefault(id, Leadership.NONE));
+                    context, id, topic.aliasNamespace(), epochsBeforeForwarding.getOrDefault(id, Leadership.NONE));
             led.put(id, partition);
             tickSoon();
         }

@@ -5,7 +5,6 @@ import io.kagami.log.core.ProducerAlias;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.Leadership;
@@ -106,7 +105,7 @@ final class PartitionForward {
     private LocalTopic topic() {
         LocalTopic topic = mirror.cluster().topic(id.topic()).orElse(null);
         return topic != null
-                        && topic.forwarding().namespace() == namespace
+                        && topic.aliasNamespace() == namespace
                         && electedEpoch != Leadership.NONE
                         && mirror.leadership().electedEpoch(id) == electedEpoch
                 ? topic
@@ -129,7 +128,7 @@ final class PartitionForward {
     /** Whether the log may no longer be a copy of the source's. */
     boolean hasEnded() {
         LocalTopic topic = topic();
-        return topic == null || topic.desired() == Desired.STOPPED;
+        return topic == null || topic.role().isStopped();
     }
 
     Route route() {
@@ -137,14 +136,16 @@ final class PartitionForward {
         if (topic == null) {
             return Route.FAIL;
         }
-        if (topic.desired() == Desired.STOPPED) {
+        if (topic.role().isStopped()) {
             return mirror.leadership().released(id) && returning.isEmpty() ? Route.LOCAL : Route.WAIT;
         }
-        return switch (topic.forwarding().stage()) {
-            case OFF -> Route.LOCAL;
-            case CLOSED -> Route.WAIT;
-            case OPEN -> health.problem() == null ? Route.SOURCE : health.hasLastingProblem() ? Route.FAIL : Route.WAIT;
-        };
+        if (!topic.isForwarded()) {
+            return Route.LOCAL;
+        }
+        if (topic.role().holdsWrites()) {
+            return Route.WAIT;
+        }
+        return health.problem() == null ? Route.SOURCE : health.hasLastingProblem() ? Route.FAIL : Route.WAIT;
     }
 
     private boolean isOwn(long producerId) {
@@ -325,7 +326,7 @@ final class PartitionForward {
                 ? ForwardStatus.unknown(id, "its leader is changing")
                 : new ForwardStatus(
                         id,
-                        topic.forwarding().index(),
+                        topic.forwardingIndex(),
                         problem(),
                         context.nowMs() < fenceMs,
                         sent + returning.size(),

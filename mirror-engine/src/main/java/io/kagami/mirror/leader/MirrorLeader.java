@@ -5,11 +5,11 @@ import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.align.Alignment;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.fetch.PartitionFetch;
@@ -151,18 +151,18 @@ public final class MirrorLeader implements LeaderCalls {
 
     /** What the partitions remember of the source is then out of date. */
     private static boolean isHandover(LocalTopic before, LocalTopic after) {
-        return (after.permits().contains(Permit.HANDOVER) && after.desiredIndex() != before.desiredIndex())
+        return (after.role().trigger() == Trigger.HANDOVER && after.desiredIndex() != before.desiredIndex())
                 || (!before.sourceTopicId().equals(Uuid.ZERO_UUID)
                         && !before.sourceTopicId().equals(after.sourceTopicId()));
     }
 
     private static int activePartitions(LocalTopic topic) {
-        return topic != null && topic.desired() == Desired.MIRRORING ? topic.partitions() : 0;
+        return topic != null && topic.role().isFetched() ? topic.partitions() : 0;
     }
 
     /** Returns false if a partition cannot be loaded yet. */
     private boolean apply(LocalTopic topic) {
-        if (topic.permits().contains(Permit.RECOVER) && topic.desiredIndex() > recoverIndex) {
+        if (topic.role().trigger() == Trigger.RECOVER && topic.desiredIndex() > recoverIndex) {
             // The command's own request to check the cluster id again may not have reached this node.
             recoverIndex = topic.desiredIndex();
             mirror.executor().post(this::recheckSource);
@@ -177,9 +177,7 @@ public final class MirrorLeader implements LeaderCalls {
             }
             shared.lag()
                     .leaderless(
-                            id,
-                            topic.desired() != Desired.STOPPED
-                                    && mirror.leadership().leader(id) == Leadership.NONE);
+                            id, topic.role().isMirrored() && mirror.leadership().leader(id) == Leadership.NONE);
         }
         return applied;
     }
@@ -191,7 +189,7 @@ public final class MirrorLeader implements LeaderCalls {
     }
 
     private boolean lead(MirrorPartition id, int electedEpoch, LocalTopic topic) {
-        if (topic.desired() == Desired.MIRRORING) {
+        if (topic.role().isFetched()) {
             activeLed.add(id);
         } else {
             activeLed.remove(id);
@@ -371,7 +369,7 @@ public final class MirrorLeader implements LeaderCalls {
     /** Reads the source's metadata and the stored positions first, because the topic need not be in a mirror. */
     @Override
     public CompletionStage<TruncationPreview> previewTruncation(
-            LocalTopic topic, List<MirrorPartition> ids, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
+            Topic topic, List<MirrorPartition> ids, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory) {
         CompletableFuture<TruncationPreview> result = new CompletableFuture<>();
         List<Integer> numbers = ids.stream().map(MirrorPartition::partition).toList();
         Consumer<Throwable> failed = failure ->
@@ -387,7 +385,7 @@ public final class MirrorLeader implements LeaderCalls {
     }
 
     @Override
-    public CompletionStage<List<StopReport>> stopReports(LocalTopic topic) {
+    public CompletionStage<List<StopReport>> stopReports(Topic topic) {
         List<StopReport> reports = new ArrayList<>();
         return Stages.of(result -> Windows.run(
                 List.copyOf(partitions.of(topic.name())),

@@ -17,6 +17,8 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.Stall;
+import io.kagami.mirror.core.role.TopicRole.Refill;
+import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.PartitionFetch;
 import io.kagami.mirror.peer.LeaderEvents;
@@ -151,9 +153,10 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         shared.fetchers().identify(fetch, topic.sourceTopicId());
         boolean newRequest = evaluatedIndex != topic.desiredIndex();
         evaluatedIndex = topic.desiredIndex();
-        recopying = topic.isRecopying();
+        recopying = topic.role().refill() == Refill.RECOPY || topic.role().refill() == Refill.COPY_BACK;
         shared.lag().wake(this);
-        if (evaluatedFor != topic.desired() || (newRequest && topic.desired() == Desired.STOPPED)) {
+        if (evaluatedFor != topic.role().desired()
+                || (newRequest && topic.role().isStopped())) {
             evaluate();
         } else if (newRequest) {
             applyRecoverRequest();
@@ -181,7 +184,7 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
                 .topic(id.topic())
                 .filter(topic ->
                         topic.topicId().equals(id.topicId()) && mirror.name().equals(topic.mirror()))
-                .map(LocalTopic::desired)
+                .map(topic -> topic.role().desired())
                 .orElse(null);
     }
 
@@ -217,9 +220,9 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
     private void applyRecoverRequest() {
         mirror.cluster()
                 .topic(id.topic())
-                .filter(topic -> topic.permits().contains(Permit.RECOVER))
+                .filter(topic -> topic.role().trigger() == Trigger.RECOVER)
                 .ifPresent(topic -> {
-                    boolean recopy = topic.permits().contains(Permit.RECOPY);
+                    boolean recopy = topic.role().permits(Permit.RECOPY);
                     states.submit(state -> desired() == Desired.MIRRORING
                             ? Lifecycle.onRecoverRequest(state, topic.desiredIndex(), recopy)
                             : new Decision.Illegal("a pause or a stop replaced the recover request"));

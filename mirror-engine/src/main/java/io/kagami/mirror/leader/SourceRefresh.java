@@ -2,7 +2,6 @@ package io.kagami.mirror.leader;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.TopicDelta;
@@ -61,7 +60,7 @@ public final class SourceRefresh {
     }
 
     private static boolean isActive(LocalTopic topic) {
-        return topic != null && topic.desired() != Desired.STOPPED;
+        return topic != null && !topic.role().isStopped();
     }
 
     /** Refreshes all topics now, unless that is disabled or under way. */

@@ -29,6 +29,19 @@ import org.apache.kafka.common.protocol.Errors;
  * new as the caller's.
  */
 public interface LeaderCalls {
+    /** A topic as the coordinator knows it; see {@link LocalTopic}. Earlier releases send further fields, and read none of them. */
+    record Topic(String name, Uuid topicId, int partitions, String mirror, Uuid sourceTopicId, long desiredIndex) {
+        static Topic of(LocalTopic topic) {
+            return new Topic(
+                    topic.name(),
+                    topic.topicId(),
+                    topic.partitions(),
+                    topic.mirror(),
+                    topic.sourceTopicId(),
+                    topic.desiredIndex());
+        }
+    }
+
     /** Omits the partitions that the node has not loaded. */
     CompletionStage<StatusSnapshot> statuses(List<String> topics);
 
@@ -73,15 +86,12 @@ public interface LeaderCalls {
      * @param sourceMemory by partition, what the source remembers of its own mirrors from this cluster
      */
     CompletionStage<TruncationPreview> previewTruncation(
-            LocalTopic topic,
-            List<MirrorPartition> partitions,
-            Set<Permit> permits,
-            List<KnownCommon.Memory> sourceMemory);
+            Topic topic, List<MirrorPartition> partitions, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory);
 
     /** Reads what the topic's stop left in each partition. */
-    CompletionStage<List<StopReport>> stopReports(LocalTopic topic);
+    CompletionStage<List<StopReport>> stopReports(Topic topic);
 
-    default CompletionStage<List<List<StopReport>>> stopReportsOfAll(List<LocalTopic> topics) {
+    default CompletionStage<List<List<StopReport>>> stopReportsOfAll(List<Topic> topics) {
         return Tasks.all(topics.stream()
                 .map(topic -> stopReports(topic).toCompletableFuture())
                 .toList());

@@ -330,7 +330,7 @@ public final class PartitionLeaders {
         call(
                 mirror.partitionsOf(topic),
                 WORK_TIMEOUT_MS,
-                (peer, led) -> peer.previewTruncation(topic, led, permits, sourceMemory),
+                (peer, led) -> peer.previewTruncation(LeaderCalls.Topic.of(topic), led, permits, sourceMemory),
                 responses -> then.accept(responses.stream()
                         .map(response -> response.failure() == null
                                 ? response.value()
@@ -356,6 +356,7 @@ public final class PartitionLeaders {
                     Set<String> names = new HashSet<>(topicsOf(led));
                     return peer.stopReportsOfAll(topics.stream()
                             .filter(topic -> names.contains(topic.name()))
+                            .map(LeaderCalls.Topic::of)
                             .toList());
                 },
                 responses -> then.accept(responses.stream()

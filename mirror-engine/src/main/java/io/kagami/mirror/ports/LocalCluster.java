@@ -4,6 +4,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.core.role.TopicRole;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.List;
@@ -20,35 +21,40 @@ public interface LocalCluster {
     /**
      * A local topic.
      *
-     * @param mirror mirror it belongs to, or null
-     * @param desired null unless in a mirror
      * @param sourceTopicId id at the source; {@link Uuid#ZERO_UUID} when the source has none
-     * @param desiredIndex metadata index of the record that set {@code desired}: of a stop, its stop id; 0 when not in a mirror
-     * @param permits what the operator allowed with that record
+     * @param desiredIndex metadata index of the last start, pause, resume, recover or stop, which is a stop's ID; 0 when not in a mirror
+     * @param aliasNamespace of the producers' aliases on the source; -1 unless the topic has been forwarded since its start
+     * @param forwardingIndex metadata index of the last change of its forwarding
      */
     record LocalTopic(
             String name,
             Uuid topicId,
             int partitions,
-            String mirror,
-            Desired desired,
+            TopicRole role,
             Uuid sourceTopicId,
             long desiredIndex,
-            Set<Permit> permits,
-            Forwarding forwarding) {
-        public boolean isForwarded() {
-            return forwarding.isOn() && desired != Desired.STOPPED;
+            int aliasNamespace,
+            long forwardingIndex) {
+        /** The mirror that it belongs to, also after its stop; or null. */
+        public String mirror() {
+            return role.mirror();
+        }
+
+        public Desired desired() {
+            return role.desired();
         }
 
         public boolean isRestoring() {
-            return permits.contains(Permit.RESTORE);
+            return role.isRestoring();
         }
 
-        /** Whether a command may have removed records that are not copied again yet. */
-        public boolean isRecopying() {
-            return permits.stream().anyMatch(Permit::emptiesLog)
-                    || permits.contains(Permit.RECOPYING)
-                    || permits.contains(Permit.COPY_BACK);
+        public boolean isForwarded() {
+            return role.isForwarded();
+        }
+
+        /** At any time since its start. */
+        public boolean hasBeenForwarded() {
+            return aliasNamespace >= 0;
         }
     }
 

@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.acl.AccessComparison;
 import io.kagami.mirror.core.acl.AclPlan;
 import io.kagami.mirror.core.acl.AclScope;
@@ -114,7 +113,7 @@ final class AclSync implements AclGate {
     static List<String> mirroredWith(MirrorContext mirror, Collection<String> started) {
         return Stream.concat(
                         mirror.cluster().topicsOf(mirror.name()).stream()
-                                .filter(topic -> topic.desired() != Desired.STOPPED)
+                                .filter(topic -> topic.role().isMirrored())
                                 .map(LocalTopic::name),
                         started.stream())
                 .toList();

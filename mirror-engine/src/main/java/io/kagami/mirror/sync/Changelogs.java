@@ -4,9 +4,7 @@ import io.kagami.mirror.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -256,7 +254,7 @@ final class Changelogs {
         if (receipt != null) {
             return lacksRecords(receipt) ? Optional.of(STOPPED_EARLY) : Optional.empty();
         }
-        return topic.mirror() == null || topic.permits().contains(Permit.DRAIN)
+        return !topic.role().isStopped() || topic.role().wasDrained()
                 ? Optional.empty()
                 : Optional.of("has failed over and may lack records of the source; see its receipt");
     }
@@ -286,7 +284,7 @@ final class Changelogs {
     }
 
     private static boolean isActive(LocalTopic topic) {
-        return topic.mirror() != null && topic.desired() != Desired.STOPPED;
+        return topic.role().isMirrored();
     }
 
     /** @param ofStopped finds the problem of a stopped changelog; the receipt is null if there is none */
@@ -307,7 +305,7 @@ final class Changelogs {
                                 owner, topics.stream().map(LocalTopic::name).toList())
                         .thenAccept(statuses -> {
                             for (LocalTopic topic : topics) {
-                                if (topic.desired() == Desired.PAUSED) {
+                                if (topic.role().isPaused()) {
                                     problems.put(topic.name(), "is paused; resume it");
                                 } else if (source.partitions(topic.name()) > topic.partitions()
                                         || !statuses.of(topic.name()).stream()

@@ -6,7 +6,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.ConfigRules.Action;
 import io.kagami.mirror.core.ConfigRules.Change;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.core.RetentionRules;
@@ -246,7 +245,7 @@ public final class ConfigSync {
     private boolean isActive(String topic) {
         return mirror.cluster()
                 .topic(topic)
-                .filter(local -> mirror.name().equals(local.mirror()) && local.desired() != Desired.STOPPED)
+                .filter(local -> local.role().isMirroredBy(mirror.name()))
                 .isPresent();
     }
 

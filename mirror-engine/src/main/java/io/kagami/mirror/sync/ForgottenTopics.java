@@ -3,7 +3,7 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.SourceCluster;
@@ -126,7 +126,7 @@ final class ForgottenTopics {
     static boolean isReadOnly(MirrorContext mirror, String name) {
         return mirror.cluster()
                 .topic(name)
-                .filter(topic -> topic.mirror() != null && topic.desired() != Desired.STOPPED && !topic.isForwarded())
+                .filter(topic -> topic.role() instanceof TopicRole.Mirrored)
                 .isPresent();
     }
 

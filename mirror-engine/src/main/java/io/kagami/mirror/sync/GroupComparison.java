@@ -82,7 +82,7 @@ public final class GroupComparison {
         Map<String, Uuid> ids = new HashMap<>();
         topics.forEach(topic -> ids.put(topic.name(), topic.topicId()));
         Set<String> forwarded = topics.stream()
-                .filter(topic -> topic.forwarding().isOn())
+                .filter(topic -> topic.role().isOrWasForwarded())
                 .map(LocalTopic::name)
                 .collect(Collectors.toSet());
         Consumer<Throwable> failed = failure -> {

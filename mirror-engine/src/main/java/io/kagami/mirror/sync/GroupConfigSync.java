@@ -3,7 +3,6 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.SyncedOffset.State;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroupConfigs;
@@ -112,7 +111,7 @@ final class GroupConfigSync {
     }
 
     private CompletableFuture<?> sync() {
-        Set<String> groups = groupsOf(topics(topic -> topic.desired() == Desired.MIRRORING), this::isSelected);
+        Set<String> groups = groupsOf(topics(topic -> topic.role().isFetched()), this::isSelected);
         denied.retainAll(groups);
         failures.keySet().retainAll(groups);
         groups.removeIf(group -> requested.contains(group) && !failures.containsKey(group));
@@ -150,7 +149,8 @@ final class GroupConfigSync {
     }
 
     private boolean isMirroring(String other) {
-        return mirror.cluster().topicsOf(other).stream().anyMatch(topic -> topic.desired() == Desired.MIRRORING);
+        return mirror.cluster().topicsOf(other).stream()
+                .anyMatch(topic -> topic.role().isFetched());
     }
 
     /** A group that is gone from the source may have moved, so it keeps its configs while it has offsets or members on the destination. */

@@ -90,7 +90,7 @@ final class GroupMoves {
                 ended |= forwarded.remove(delta.name())
                         || (delta.before() == null
                                 && delta.after() != null
-                                && delta.after().forwarding().namespace() >= 0);
+                                && delta.after().hasBeenForwarded());
             }
         }
         if (ended) {

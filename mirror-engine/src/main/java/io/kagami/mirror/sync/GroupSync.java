@@ -7,7 +7,6 @@ import io.kagami.mirror.Windows;
 import io.kagami.mirror.core.GroupRules;
 import io.kagami.mirror.core.GroupRules.There;
 import io.kagami.mirror.core.GroupRules.Verdict;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.SyncedOffset;
 import io.kagami.mirror.core.SyncedOffset.State;
@@ -191,7 +190,7 @@ final class GroupSync {
         // A drain has synced the offsets, perhaps under an earlier coordinator.
         boolean drained = mirror.cluster()
                 .topic(topic)
-                .filter(local -> local.permits().contains(Permit.DRAIN))
+                .filter(local -> local.role().wasDrained())
                 .isPresent();
         if (!drained
                 && !succeeded.getOrDefault(topic, false)
@@ -527,7 +526,7 @@ final class GroupSync {
             // Written-back offsets stay on the source after forwarding is turned off.
             if (mirror.cluster()
                     .topic(item.at().topic())
-                    .filter(topic -> topic.forwarding().namespace() >= 0 && !topic.isRestoring())
+                    .filter(topic -> topic.hasBeenForwarded() && !topic.role().isRestoring())
                     .isPresent()) {
                 return GroupRules.judgeForwarded(
                         item.source().offset(),

@@ -3,8 +3,6 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.source.SourceCluster;
@@ -102,7 +100,7 @@ public final class GroupsAtStop {
                 && topics.stream()
                         .flatMap(name -> mirror.cluster().topic(name).stream())
                         .anyMatch(topic ->
-                                topic.forwarding().isOn() && !topic.permits().contains(Permit.DRAIN));
+                                topic.role().isOrWasForwarded() && !topic.role().wasDrained());
         return Stages.of(result -> changelogs.recall(groups, moves.startOf(groups, topics), drain, reasons -> {
             warnings.addAll(notices(groups, unlisted, reasons));
             result.complete(new Findings(warnings, topic -> {
@@ -137,7 +135,7 @@ public final class GroupsAtStop {
     private boolean isStopped(String name) {
         return mirror.cluster()
                 .topic(name)
-                .filter(topic -> topic.desired() == Desired.STOPPED)
+                .filter(topic -> topic.role().isStopped())
                 .isPresent();
     }
 

@@ -180,7 +180,7 @@ final class OffsetExpiry {
                     && standing.offset(offset.at()) <= Math.max(last.sourceOffset(), startOffset)
                     && mirror.cluster()
                             .topic(offset.at().topic())
-                            .filter(topic -> topic.forwarding().namespace() < 0)
+                            .filter(topic -> !topic.hasBeenForwarded())
                             .isPresent();
         }
 

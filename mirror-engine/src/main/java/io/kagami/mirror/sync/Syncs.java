@@ -5,7 +5,6 @@ import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.MirrorMeters;
 import io.kagami.mirror.Stages;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.core.SyncedOffset;
@@ -96,7 +95,7 @@ public final class Syncs {
 
     private List<LocalTopic> activeTopics() {
         return mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.desired() != Desired.STOPPED)
+                .filter(topic -> topic.role().isMirrored())
                 .toList();
     }
 

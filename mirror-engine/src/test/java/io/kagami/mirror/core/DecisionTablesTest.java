@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.core.EpochFence.Action;
-import io.kagami.mirror.core.MetadataDiff.Finding;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.OffsetRules.Verdict;
+import io.kagami.mirror.core.role.MetadataDiff;
+import io.kagami.mirror.core.role.MetadataDiff.Finding;
+import io.kagami.mirror.core.role.RoleFlags;
+import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -187,15 +190,15 @@ class DecisionTablesTest {
         TopicSelector none = TopicSelector.of(List.of(), List.of("__.*", "secret"));
         List<Finding> findings = MetadataDiff.compare(
                 List.of(
-                        new MetadataDiff.Local("same", a, 2, Desired.MIRRORING),
-                        new MetadataDiff.Local("grown", a, 2, Desired.MIRRORING),
-                        new MetadataDiff.Local("shrunk", a, 2, Desired.PAUSED),
-                        new MetadataDiff.Local("gone", a, 2, Desired.MIRRORING),
-                        new MetadataDiff.Local("stopped", a, 2, Desired.STOPPED),
-                        new MetadataDiff.Local("hidden", a, 2, Desired.MIRRORING),
-                        new MetadataDiff.Local("again", a, 2, Desired.MIRRORING),
-                        new MetadataDiff.Local("no-id", Uuid.ZERO_UUID, 2, Desired.MIRRORING),
-                        new MetadataDiff.Local("secret", a, 2, Desired.MIRRORING)),
+                        new MetadataDiff.Local("same", a, 2, role(Desired.MIRRORING)),
+                        new MetadataDiff.Local("grown", a, 2, role(Desired.MIRRORING)),
+                        new MetadataDiff.Local("shrunk", a, 2, role(Desired.PAUSED)),
+                        new MetadataDiff.Local("gone", a, 2, role(Desired.MIRRORING)),
+                        new MetadataDiff.Local("stopped", a, 2, role(Desired.STOPPED)),
+                        new MetadataDiff.Local("hidden", a, 2, role(Desired.MIRRORING)),
+                        new MetadataDiff.Local("again", a, 2, role(Desired.MIRRORING)),
+                        new MetadataDiff.Local("no-id", Uuid.ZERO_UUID, 2, role(Desired.MIRRORING)),
+                        new MetadataDiff.Local("secret", a, 2, role(Desired.MIRRORING))),
                 Set.of("same", "taken"),
                 Map.of(
                         "same", new MetadataDiff.Source("same", a, 2),
@@ -250,5 +253,9 @@ class DecisionTablesTest {
         assertThat(FetchPlan.shareMin(limits)).isEqualTo(1000);
         assertThat(FetchPlan.connection("t", 0, 1)).isZero();
         assertThat(FetchPlan.connection("t", 0, 3)).isNotEqualTo(FetchPlan.connection("t", 1, 3));
+    }
+
+    private static TopicRole role(Desired desired) {
+        return new RoleFlags("m", desired, Set.of(), Forwarding.NONE, null).role(() -> false);
     }
 }

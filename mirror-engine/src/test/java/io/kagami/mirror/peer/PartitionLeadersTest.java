@@ -11,8 +11,9 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Settings;
 import io.kagami.mirror.Stages;
-import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.core.role.TopicRole.Refill;
+import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
 import io.kagami.mirror.ports.BrokerPorts;
@@ -43,8 +44,15 @@ class PartitionLeadersTest {
     private final List<Long> timeoutsMs = new ArrayList<>();
 
     private PartitionLeaders leaders(int partitions) {
-        LocalTopic topic =
-                new LocalTopic("t", ID, partitions, "m", Desired.MIRRORING, ID, 0, Set.of(), Forwarding.NONE);
+        LocalTopic topic = new LocalTopic(
+                "t",
+                ID,
+                partitions,
+                new TopicRole.Mirrored("m", false, Refill.NONE, Trigger.NONE, Set.of()),
+                ID,
+                0,
+                -1,
+                0);
         Leadership leadership = port(
                 Leadership.class,
                 Map.of(

@@ -10,8 +10,7 @@ import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorExecutor;
 import io.kagami.mirror.Settings;
-import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Forwarding;
+import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalCluster;
@@ -36,8 +35,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class GroupComparisonTest {
-    private static final LocalTopic TOPIC =
-            new LocalTopic("t", new Uuid(1, 1), 1, "m", Desired.STOPPED, Uuid.ZERO_UUID, 0, Set.of(), Forwarding.NONE);
+    private static final LocalTopic TOPIC = new LocalTopic(
+            "t",
+            new Uuid(1, 1),
+            1,
+            new TopicRole.Stopping(new TopicRole.Stop("m", false, false, false)),
+            Uuid.ZERO_UUID,
+            0,
+            -1,
+            0);
 
     private final Queue<Runnable> tasks = new ArrayDeque<>();
     private Supplier<Map<String, Standing>> standings;

@@ -208,9 +208,11 @@ public enum StatusCode {
             "everyone may use these resources, because none of their ACLs is synced and allow.everyone.if.no.acl.found is true: {resources}"),
     DENIED_SUPER_USERS("the source denies principals that are in the destination's super.users: {acls}"),
     FENCES_NOT_SYNCED(
-            "these DENYs of the source do not apply to forwarded, stopped or pushed topics, or to any transactional ID of their writers, which have moved; to deny them on the destination too, add them there: {acls}"),
+            "these DENYs of the source do not apply to forwarded, stopped or pushed topics, or to any transactional ID of their writers, which have moved;"
+                    + " to deny them on the destination too, add them there: {acls}"),
     STALE_ACLS(
-            "ACLs deleted on the source are kept, because of the ACL filters, a topic that is forwarded, writable or no longer on the source, or a writer of such a topic, which keeps all its transactional IDs: {acls}"),
+            "ACLs deleted on the source are kept, because of the ACL filters, a topic that is forwarded, writable or no longer on the source,"
+                    + " or a writer of such a topic, which keeps all its transactional IDs: {acls}"),
     EXTRA_ALLOWS("only the destination has these ALLOWs, and they grant more than the source's ACLs: {acls}"),
     EXTRA_DENIES("only the destination has {acls}"),
     WIDE_ALLOWS("synced ALLOWs also open topics that are not from this source: {acls}", Remedy.EXCLUDE_ACLS),
@@ -370,6 +372,11 @@ public enum StatusCode {
     LOSSES_UNKNOWN("{reason}"),
 
     // Results of commands
+    TOPIC_MIRRORED(
+            "the topic belongs to mirror {mirror}, and follows its source; change it there, or stop mirroring it first"),
+    TOPIC_IN_OTHER_MIRROR("the topic belongs to mirror {mirror}"),
+    TOPIC_NOT_IN_MIRROR("the topic does not belong to mirror {mirror}"),
+    TOPIC_STOPPING("mirror {mirror} is still stopping the topic; retry when all its partitions are STOPPED"),
     TOPIC_STOPPED("the topic is stopped"),
     TOPIC_PAUSED("the topic is paused", Remedy.RESUME),
     STAYS_PAUSED("the topic stays paused because it matches \"{rule}\" in topics.exclude"),

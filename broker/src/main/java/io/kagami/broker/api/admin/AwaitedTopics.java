@@ -24,7 +24,8 @@ final class AwaitedTopics {
         if (current.index() != image.index()) {
             current = new Filters(
                     image.index(),
-                    image.topics().values().stream().anyMatch(TopicImage::forwarded),
+                    image.topics().values().stream()
+                            .anyMatch(topic -> topic.role().isForwarded()),
                     image.mirrors().values().stream()
                             .filter(mirror -> isRunning(image, mirror))
                             .map(mirror -> MirrorConfig.read(mirror.configs()).discovery())

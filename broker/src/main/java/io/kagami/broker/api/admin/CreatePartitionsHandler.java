@@ -119,8 +119,9 @@ final class CreatePartitionsHandler {
                     Errors.INVALID_TOPIC_EXCEPTION,
                     "Topic '" + topic.name() + "' is the broker's own: it keeps its number of partitions.");
         }
-        if (topic.mirrored() || topic.stopping()) {
-            return ClusterRules.growthOfAMirrorTopic(topic);
+        Optional<Refusal> inUse = ClusterRules.checkDeleteOrGrow(topic);
+        if (inUse.isPresent()) {
+            return inUse.get();
         }
         if (asked.count() > ClusterRules.PARTITIONS_MAX) {
             return tooMany();

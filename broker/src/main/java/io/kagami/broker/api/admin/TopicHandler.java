@@ -302,16 +302,13 @@ final class TopicHandler {
     }
 
     private CompletableFuture<DeletableTopicResult> delete(TopicImage topic) {
-        Refusal refusal = null;
+        Refusal refusal;
         if (OwnTopics.reserved(topic.name())) {
             refusal = new Refusal(
                     Errors.INVALID_TOPIC_EXCEPTION.code(),
                     "Topic '" + topic.name() + "' stores mirror state and cannot be deleted.");
-        } else if (topic.stopping()) {
-            refusal = new Refusal(
-                    Errors.INVALID_REQUEST.code(),
-                    "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
-                            + "', which is still stopping it. Retry when all its partitions are STOPPED.");
+        } else {
+            refusal = ClusterRules.checkDeleteOrGrow(topic).orElse(null);
         }
         if (refusal != null) {
             return CompletableFuture.completedFuture(deleted(topic.name(), topic.id(), refusal));

@@ -36,7 +36,7 @@ final class FailoverReplicas {
         for (TopicImage topic : image.topics().values()) {
             boolean needed = OwnTopics.contains(topic.name())
                     || (mirror.equals(topic.mirror())
-                            && (topic.mirrored() || topic.stopping())
+                            && topic.role().isWrittenByMirror()
                             && selected.test(topic.name()));
             ReplicationPolicy policy = needed ? image.policy(topic) : null;
             for (int number = 0; needed && number < topic.partitions(); number++) {

@@ -7,6 +7,7 @@ import io.kagami.broker.config.MirrorAlteration;
 import io.kagami.broker.config.MirrorApplication;
 import io.kagami.broker.coordinator.CurrentImage;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.MirrorRecord.MirrorDeleted;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -262,16 +263,9 @@ public final class MirrorHandler {
         if (!image.mirrors().containsKey(mirror)) {
             throw unknown(mirror);
         }
-        for (TopicImage topic : image.topics().values()) {
-            if (mirror.equals(topic.mirror()) && (topic.mirrored() || topic.stopping())) {
-                throw new Refused(
-                        MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code(),
-                        "Topic '" + topic.name() + "' of the mirror '" + mirror + "' is not stopped: "
-                                + (topic.mirrored()
-                                        ? "stop it first."
-                                        : "its stop is still in progress; retry when all its partitions are STOPPED."));
-            }
-        }
+        ClusterRules.checkEmpty(image, mirror).ifPresent(refusal -> {
+            throw new Refused(refusal.errorCode(), refusal.message());
+        });
         return cluster.propose(new MirrorDeleted(mirror))
                 .thenApply(done -> new MirrorResponse((short) 0, null, List.of(), List.of()));
     }

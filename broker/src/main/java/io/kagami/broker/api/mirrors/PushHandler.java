@@ -11,6 +11,8 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -108,14 +110,17 @@ public final class PushHandler {
     /** The topics that a pattern can select. */
     private static List<String> candidates(ClusterImage image, String mirror, boolean starts, Access access) {
         return image.topics().values().stream()
-                .filter(topic -> topic.pushedBy(mirror)
-                        || (starts
-                                && !topic.mirrored()
-                                && !topic.pushed()
-                                && !topic.name().startsWith("__")))
+                .filter(topic -> topic.role().isPushedBy(mirror) || (starts && isPushable(topic, mirror)))
                 .map(TopicImage::name)
                 .filter(name -> access.allows(AclOperation.DESCRIBE, AclResource.TOPIC, name))
                 .toList();
+    }
+
+    /** A pattern also selects a topic that is still stopping, so that its refusal is reported. */
+    private static boolean isPushable(TopicImage topic, String mirror) {
+        return !topic.name().startsWith("__")
+                && (topic.stopping()
+                        || RoleRules.decide(topic.role(), Command.PUSH, mirror).proceeds());
     }
 
     private static List<String> select(MirrorTopicsRequest request, List<String> candidates, boolean starts) {

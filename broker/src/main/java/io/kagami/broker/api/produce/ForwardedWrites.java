@@ -74,7 +74,7 @@ public final class ForwardedWrites {
     /** Null if the batch is for the local log. */
     MirrorPartition routeOf(Partition partition, ByteBuffer batch, InstantSource clock) {
         TopicImage topic = partitions.image().topics().get(partition.topic());
-        if (topic == null || !topic.forwarding().isOn() || !topic.id().equals(partition.topicId())) {
+        if (topic == null || !topic.role().isOrWasForwarded() || !topic.id().equals(partition.topicId())) {
             return null;
         }
         boolean routed = topic.mirrored()

@@ -10,7 +10,6 @@ import io.kagami.log.core.LastTransaction;
 import io.kagami.log.core.LastTransaction.Result;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -136,7 +135,7 @@ public final class MirroredCommits {
     private boolean hasFailedOverRecently(TopicImage topic) {
         long sinceMs = clock.millis() - ProducerTable.ENDED_EXPIRY_MS;
         return !topic.mirrored()
-                && !topic.permits().contains(Permit.DRAIN)
+                && !topic.role().wasDrained()
                 && topic.partitionImages().stream()
                         .anyMatch(partition -> partition.mirroring().releasedAtMs() > sinceMs);
     }
@@ -207,7 +206,7 @@ public final class MirroredCommits {
     /** Only a drain or an epoch bump proves that the producer had not begun another transaction in this epoch. */
     private Evidence evidenceOfCommit(Partition partition, LastTransaction last) {
         TopicImage topic = partitions.image().topics().get(partition.topic());
-        if (topic != null && topic.permits().contains(Permit.DRAIN)) {
+        if (topic != null && topic.role().wasDrained()) {
             return Evidence.COMMITTED;
         }
         return last.result() == Result.COMMITTED_WITH_BUMP ? Evidence.COMMITTED_BEFORE_FAILOVER : Evidence.UNPROVEN;

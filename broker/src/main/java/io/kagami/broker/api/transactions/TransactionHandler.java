@@ -255,7 +255,9 @@ public final class TransactionHandler {
         }
         // This response has no message, so Produce refuses a forwarded topic, with the remedy.
         Optional<Partition> leader = partitions.get(at.topic(), at.partition());
-        return leader.isPresent() && leader.get().mode() == Partition.Mode.MIRRORED && !topic.forwarded()
+        return leader.isPresent()
+                        && leader.get().mode() == Partition.Mode.MIRRORED
+                        && !topic.role().isForwarded()
                 ? Errors.INVALID_REQUEST
                 : Errors.NONE;
     }

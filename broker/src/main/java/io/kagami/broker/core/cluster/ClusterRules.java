@@ -1,11 +1,18 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleRules;
+import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
@@ -76,12 +83,59 @@ public final class ClusterRules {
         return null;
     }
 
-    /** Why clients give it no partitions. */
-    public static Refusal growthOfAMirrorTopic(TopicImage topic) {
-        return Refusal.of(
-                Errors.INVALID_REQUEST,
-                "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
-                        + "' and follows the source's partition count: add partitions on the source, or stop mirroring it first.");
+    /** Why a client cannot delete the topic or add partitions to it. */
+    public static Optional<Refusal> checkDeleteOrGrow(TopicImage topic) {
+        return checkDeleteOrGrow(topic, topic.role());
+    }
+
+    static Optional<Refusal> checkDeleteOrGrow(TopicImage topic, TopicRole role) {
+        return refusal(topic, role, Command.DELETE_OR_GROW, topic.mirror())
+                .map(cause -> Refusal.of(Errors.INVALID_REQUEST, cause.text()));
+    }
+
+    /** Why the mirror cannot be deleted. */
+    public static Optional<Refusal> checkEmpty(ClusterImage image, String mirror) {
+        return checkEmpty(image, mirror, TopicImage::role);
+    }
+
+    static Optional<Refusal> checkEmpty(ClusterImage image, String mirror, Function<TopicImage, TopicRole> roles) {
+        return image.topics().values().stream()
+                .filter(topic -> RoleRules.decide(roles.apply(topic), Command.DELETE_MIRROR, mirror)
+                        .isRefused())
+                .min(Comparator.comparing(TopicImage::name))
+                .flatMap(topic -> refusal(topic, roles.apply(topic), Command.DELETE_MIRROR, mirror))
+                .map(cause -> Refusal.of(MirrorError.CLUSTER_MIRROR_NOT_EMPTY, cause.text()));
+    }
+
+    /** Why the mirror cannot start to copy into this existing topic. */
+    public static Optional<Refusal> checkStart(TopicImage topic, String mirror) {
+        return checkStart(topic, topic.role(), mirror);
+    }
+
+    static Optional<Refusal> checkStart(TopicImage topic, TopicRole role, String mirror) {
+        if (role.isMirroredBy(mirror)) {
+            return Optional.of(Refusal.of(
+                    MirrorError.INVALID_CLUSTER_MIRROR_STATE,
+                    about(topic, StatusCode.SUPERSEDED.of()).text()));
+        }
+        return refusal(topic, role, Command.START, mirror)
+                .map(cause -> cause.is(StatusCode.TOPIC_PUSHED)
+                        ? Refusal.of(Errors.INVALID_REQUEST, cause.text())
+                        : Refusal.of(
+                                cause.is(StatusCode.TOPIC_IN_OTHER_MIRROR)
+                                        ? MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR
+                                        : MirrorError.INVALID_CLUSTER_MIRROR_STATE,
+                                cause.text()));
+    }
+
+    /** The cause for which {@link RoleRules} refuses the command. */
+    static Optional<Notice> refusal(TopicImage topic, TopicRole role, Command command, String mirror) {
+        Verdict verdict = RoleRules.decide(role, command, Objects.requireNonNullElse(mirror, ""));
+        return verdict.isRefused() ? Optional.of(about(topic, verdict.cause())) : Optional.empty();
+    }
+
+    private static Notice about(TopicImage topic, Notice cause) {
+        return cause.with(Notice.SUBJECTS, "Topic '" + topic.name() + "'");
     }
 
     static Refusal newMirror(ClusterImage state, String name) {
@@ -97,9 +151,11 @@ public final class ClusterRules {
                 : null;
     }
 
-    /** The log of a single node may date from before releases were recorded. Its handlers make this check, on an image that is always current. */
-    static boolean stopping(ClusterState state, TopicImage topic) {
-        return !state.brokers().singleNode() && topic.stopping();
+    /** The log of a single node may date from before releases were recorded, so it replays as if every stop had finished. Its handlers check the real role. */
+    static TopicRole replayedRole(ClusterState state, TopicImage topic) {
+        return state.brokers().singleNode() && topic.stopping()
+                ? new TopicRole.Writable(topic.role().lastStop(), null)
+                : topic.role();
     }
 
     static Refusal unknownTopic(Uuid id) {
@@ -108,18 +164,6 @@ public final class ClusterRules {
 
     static Refusal unknownMirror(String name) {
         return Refusal.of(MirrorError.UNKNOWN_CLUSTER_MIRROR, "There is no mirror '" + name + "'.");
-    }
-
-    /** Why the topic cannot be deleted, grown or mirrored; null unless it is pushed. */
-    static Refusal ofPushed(TopicImage topic) {
-        return topic.pushed()
-                ? Refusal.of(
-                        Errors.INVALID_REQUEST,
-                        StatusCode.TOPIC_PUSHED
-                                .of(topic.push().mirror())
-                                .with(Notice.SUBJECTS, topic.name())
-                                .text())
-                : null;
     }
 
     static Refusal checkTerm(ClusterState state, String mirror, int term) {

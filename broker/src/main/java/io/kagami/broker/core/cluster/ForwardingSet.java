@@ -4,6 +4,8 @@ import io.kagami.broker.core.cluster.ClusterState.Change;
 import io.kagami.log.core.ProducerAlias;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Forwarding.Stage;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleRules;
 import java.util.List;
 import java.util.Objects;
 import org.apache.kafka.common.Uuid;
@@ -29,9 +31,9 @@ public record ForwardingSet(String mirror, int term, List<Uuid> topicIds, Stage 
         int fresh = 1 + Math.floorMod(Objects.hashCode(state.clusterId()) + index, ProducerAlias.NAMESPACES - 1);
         topicIds.stream()
                 .flatMap(id -> state.topic(id).stream())
-                .filter(topic -> mirror.equals(topic.mirror())
-                        && topic.mirrored()
-                        && topic.forwarding().stage() == from)
+                .filter(topic ->
+                        topic.role().isMirroredBy(mirror) && topic.forwarding().stage() == from)
+                .filter(topic -> from != Stage.OFF || mayForward(state, topic))
                 .map(topic -> topic.withForwarding(new Forwarding(
                         to,
                         topic.forwarding().namespace() < 0
@@ -39,6 +41,12 @@ public record ForwardingSet(String mirror, int term, List<Uuid> topicIds, Stage 
                                 : topic.forwarding().namespace(),
                         index)))
                 .forEach(change::put);
+    }
+
+    /** A pause may have been recorded since the coordinator decided. */
+    private boolean mayForward(ClusterState state, TopicImage topic) {
+        return !state.brokers().hasFormat8()
+                || RoleRules.decide(topic.role(), Command.FORWARD, mirror).proceeds();
     }
 
     @Override

@@ -6,21 +6,20 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.RoleFlags;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.AclOwners;
+import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -243,25 +242,8 @@ public sealed interface MirrorRecord extends ClusterRecord {
             if (!state.mirrors().containsKey(name)) {
                 return ClusterRules.unknownMirror(name);
             }
-            Optional<TopicImage> pushed = state.topics().values().stream()
-                    .filter(topic -> topic.pushedBy(name))
-                    .min(Comparator.comparing(TopicImage::name));
-            if (pushed.isPresent()) {
-                return Refusal.of(
-                        MirrorError.CLUSTER_MIRROR_NOT_EMPTY,
-                        ClusterRules.ofPushed(pushed.get()).message());
-            }
-            List<String> active = state.topicsOf(name).values().stream()
-                    .filter(topic -> topic.mirrored() || ClusterRules.stopping(state, topic))
-                    .map(TopicImage::name)
-                    .sorted()
-                    .toList();
-            return active.isEmpty()
-                    ? null
-                    : Refusal.of(
-                            MirrorError.CLUSTER_MIRROR_NOT_EMPTY,
-                            "Mirror '" + name + "' has " + active.size() + " topics that are not stopped, '"
-                                    + active.get(0) + "' among them: stop them first.");
+            return ClusterRules.checkEmpty(state, name, topic -> ClusterRules.replayedRole(state, topic))
+                    .orElse(null);
         }
 
         @Override
@@ -277,9 +259,8 @@ public sealed interface MirrorRecord extends ClusterRecord {
 
         private void deleteMirror(Change change) {
             for (TopicImage topic : change.topicIndex.topicsOf(name).values()) {
-                // A repeated commit still needs to know that the stop was a drain.
-                boolean drained = change.brokers.hasFormat8() && topic.permits().contains(Permit.DRAIN);
-                change.put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, drained ? Set.of(Permit.DRAIN) : Set.of())
+                Set<Permit> permits = topic.flags().afterDeletionOfMirror(change.brokers.hasFormat8());
+                change.put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, permits)
                         .withForwarding(Forwarding.NONE)
                         .mapPartitions(partition -> partition.with(partition
                                 .mirroring()
@@ -315,21 +296,14 @@ public sealed interface MirrorRecord extends ClusterRecord {
             if (!state.mirrors().containsKey(mirror)) {
                 return ClusterRules.unknownMirror(mirror);
             }
-            if (ClusterRules.stopping(state, topic)) {
-                return Refusal.of(
-                        MirrorError.INVALID_CLUSTER_MIRROR_STATE,
-                        "Topic '" + topic.name()
-                                + "' is still being stopped. Retry when all its partitions are STOPPED.");
-            }
-            if (topic.pushed()) {
-                return ClusterRules.ofPushed(topic);
+            // Before format version 8, the second of two concurrent starts was applied too.
+            boolean repeated =
+                    topic.role().isMirroredBy(mirror) && !state.brokers().hasFormat8();
+            Optional<Refusal> refusal = ClusterRules.checkStart(topic, ClusterRules.replayedRole(state, topic), mirror);
+            if (refusal.isPresent() && !repeated) {
+                return refusal.get();
             }
             boolean here = mirror.equals(topic.mirror());
-            if (!here && topic.mirrored()) {
-                return Refusal.of(
-                        MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR,
-                        "Topic '" + topic.name() + "' belongs to the active mirror '" + topic.mirror() + "'.");
-            }
             Uuid source = sourceTopicId;
             boolean hadNone = here && topic.sourceTopicId().equals(Uuid.ZERO_UUID);
             boolean same = source.equals(Uuid.ZERO_UUID)
@@ -403,17 +377,28 @@ public sealed interface MirrorRecord extends ClusterRecord {
                             MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR,
                             "Topic '" + name + "' does not belong to the mirror '" + mirror + "'.");
                 }
-                if (permits.contains(Permit.DRAIN)
-                        && topic.mirrored()
-                        && topic.forwarding().stage() == Forwarding.Stage.OPEN) {
+                Command command = RoleFlags.commandOf(desired, permits);
+                if (command == Command.DRAIN
+                        && topic.role().isForwarded()
+                        && !topic.role().holdsWrites()) {
                     return Refusal.of(
                             MirrorError.INVALID_CLUSTER_MIRROR_STATE,
                             "Topic '" + name + "' has begun to forward writes during the drain. Repeat the drain.");
                 }
-                if (topic.desired() == Desired.STOPPED && desired != Desired.STOPPED) {
+                // A push uses another record for the commands that it shares with mirroring.
+                if (topic.role().isStopped() && desired != Desired.STOPPED) {
                     return Refusal.of(
                             MirrorError.INVALID_CLUSTER_MIRROR_STATE,
                             "Topic '" + name + "' is stopped in the mirror '" + mirror + "': start it again.");
+                }
+                // Another command may have changed the role since the coordinator decided.
+                Optional<Notice> cause = state.brokers().hasFormat8()
+                        ? ClusterRules.refusal(topic, topic.role(), command, mirror)
+                        : Optional.empty();
+                if (cause.isPresent()) {
+                    return Refusal.of(
+                            MirrorError.INVALID_CLUSTER_MIRROR_STATE,
+                            cause.get().text());
                 }
             }
             return null;
@@ -423,28 +408,12 @@ public sealed interface MirrorRecord extends ClusterRecord {
         public void apply(Change change) {
             topics.forEach(name -> {
                 TopicImage topic = change.topics.get(name);
-                if (topic.desired() == Desired.STOPPED && desired == Desired.STOPPED) {
+                if (topic.role().isStopped()) {
                     return; // two commands at once: one stop, so one stop id
                 }
-                Set<Permit> marks = desired == Desired.STOPPED ? Set.of() : marksOf(change, topic);
-                change.put(withMirror(
-                        topic, topic.mirror(), desired, topic.sourceTopicId(), change.index, marked(permits, marks)));
+                Set<Permit> next = topic.flags().after(desired, permits, change.brokers.hasFormat8());
+                change.put(withMirror(topic, topic.mirror(), desired, topic.sourceTopicId(), change.index, next));
             });
-        }
-
-        /** The next command withdraws the permit of an unfinished recopy, so a mark takes its place. */
-        private static Set<Permit> marksOf(Change change, TopicImage topic) {
-            Set<Permit> marks = new HashSet<>(topic.permits());
-            if (change.brokers.hasFormat8() && marks.stream().anyMatch(Permit::emptiesLog)) {
-                marks.add(Permit.RECOPYING);
-            }
-            return marks;
-        }
-
-        private static Set<Permit> marked(Set<Permit> permits, Set<Permit> marks) {
-            return Stream.of(Permit.values())
-                    .filter(permit -> (permit.lastsUntilCaughtUp() ? marks : permits).contains(permit))
-                    .collect(Collectors.toUnmodifiableSet());
         }
 
         @Override
@@ -480,18 +449,11 @@ public sealed interface MirrorRecord extends ClusterRecord {
                                     topic.desired(),
                                     topic.sourceTopicId(),
                                     topic.desiredIndex(),
-                                    afterCatchUp(change, topic.permits()))
+                                    topic.flags().afterRefill(change.brokers.hasFormat8()))
                             .mapPartitions(partition ->
                                     partition.with(partition.mirroring().with(null))));
                 }
             }
-        }
-
-        private static Set<Permit> afterCatchUp(Change change, Set<Permit> permits) {
-            return permits.stream()
-                    .filter(permit ->
-                            !permit.lastsUntilCaughtUp() && !(change.brokers.hasFormat8() && permit.emptiesLog()))
-                    .collect(Collectors.toUnmodifiableSet());
         }
 
         @Override

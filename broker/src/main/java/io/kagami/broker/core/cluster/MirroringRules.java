@@ -3,7 +3,6 @@ package io.kagami.broker.core.cluster;
 import io.kagami.broker.core.cluster.Mirroring.Pending;
 import io.kagami.broker.core.cluster.ReplicationChange.Release;
 import io.kagami.broker.core.cluster.ReplicationChange.TruncationPoint;
-import io.kagami.mirror.core.Desired;
 import java.util.List;
 
 /**
@@ -56,7 +55,7 @@ final class MirroringRules {
     }
 
     static PartitionImage released(PartitionImage partition, TopicImage topic, Release release) {
-        boolean current = topic.desired() == Desired.STOPPED
+        boolean current = topic.role().isStopped()
                 && topic.desiredIndex() == release.stopId()
                 && partition.electedEpoch() == release.tenure()
                 && partition.mirroring().readOnly()

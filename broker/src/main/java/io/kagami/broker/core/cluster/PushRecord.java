@@ -3,10 +3,10 @@ package io.kagami.broker.core.cluster;
 import io.kagami.broker.core.cluster.ClusterState.Change;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.PushProgress;
 import io.kagami.mirror.core.TargetMemory;
+import io.kagami.mirror.core.role.RoleFlags;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
 import java.util.ArrayList;
@@ -14,7 +14,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -32,7 +31,7 @@ public sealed interface PushRecord extends ClusterRecord {
             boolean current = state.topic(topicId)
                     .filter(topic -> !topic.mirrored()
                             && !topic.stopping()
-                            && !topic.handingOver()
+                            && !topic.role().isHandingOver()
                             && !OwnTopics.contains(topic.name()))
                     .filter(topic -> topic.partitions() == push.partitions().size())
                     .filter(topic -> push.index()
@@ -87,7 +86,8 @@ public sealed interface PushRecord extends ClusterRecord {
         @Override
         public Refusal check(ClusterState state) {
             boolean current = state.topic(topicId)
-                    .filter(topic -> !topic.mirrored() && (!topic.pushed() || topic.pushedBy(mirror)))
+                    .filter(topic -> !topic.mirrored()
+                            && (!topic.role().isPushed() || topic.role().isPushedBy(mirror)))
                     .isPresent();
             return current ? ClusterRules.checkTerm(state, mirror, term) : stale();
         }
@@ -279,7 +279,7 @@ public sealed interface PushRecord extends ClusterRecord {
                     Desired.MIRRORING,
                     topic.push().target().topicId(),
                     index,
-                    Set.of(Permit.HANDOVER, Permit.COPY_BACK),
+                    RoleFlags.AFTER_HANDOVER,
                     partitions,
                     null,
                     Forwarding.NONE);

@@ -4,6 +4,8 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.role.RoleFlags;
+import io.kagami.mirror.core.role.TopicRole;
 import java.util.AbstractList;
 import java.util.List;
 import java.util.Map;
@@ -24,6 +26,7 @@ import org.apache.kafka.common.Uuid;
  * @param permits what the operator allowed with that record
  * @param partitionImages by partition number
  * @param push null unless the topic has been pushed since it was last mirrored
+ * @param role derived from the other fields, which only the records and codecs of this package may combine
  */
 public record TopicImage(
         String name,
@@ -37,10 +40,42 @@ public record TopicImage(
         Set<Permit> permits,
         List<PartitionImage> partitionImages,
         Push push,
-        Forwarding forwarding) {
+        Forwarding forwarding,
+        TopicRole role) {
     public TopicImage {
         configs = OwnTopics.settings(name, configs);
         partitionImages = List.copyOf(partitionImages);
+    }
+
+    /** Derives the role once, because that visits the partitions of a stopped topic. */
+    public TopicImage(
+            String name,
+            Uuid id,
+            long incarnation,
+            Map<String, String> configs,
+            String mirror,
+            Desired desired,
+            Uuid sourceTopicId,
+            long desiredIndex,
+            Set<Permit> permits,
+            List<PartitionImage> partitionImages,
+            Push push,
+            Forwarding forwarding) {
+        this(
+                name,
+                id,
+                incarnation,
+                configs,
+                mirror,
+                desired,
+                sourceTopicId,
+                desiredIndex,
+                permits,
+                partitionImages,
+                push,
+                forwarding,
+                new RoleFlags(mirror, desired, permits, forwarding, push).role(() -> partitionImages.stream()
+                        .anyMatch(partition -> partition.mirroring().readOnly())));
     }
 
     /** A topic whose partitions are not assigned yet. Those of a mirror topic are read-only. */
@@ -155,32 +190,27 @@ public record TopicImage(
         return withPartitions(partitionImages.stream().map(change).toList());
     }
 
-    /** Whether a stop is recorded, and some partition is not writable yet. */
+    RoleFlags flags() {
+        return new RoleFlags(mirror, desired, permits, forwarding, push);
+    }
+
+    /** See {@link TopicRole#isStopping}. */
     public boolean stopping() {
-        return desired == Desired.STOPPED
-                && partitionImages.stream()
-                        .anyMatch(partition -> partition.mirroring().readOnly());
+        return role.isStopping();
     }
 
-    /** Read-only for clients: in a mirror and not desired STOPPED. */
+    /** See {@link TopicRole#isMirrored}. */
     public boolean mirrored() {
-        return mirror != null && desired != Desired.STOPPED;
+        return role.isMirrored();
     }
 
-    public boolean forwarded() {
-        return mirrored() && forwarding.isOn();
+    /** Of the producers' aliases on the source; -1 unless the topic has been forwarded since its start. */
+    public int aliasNamespace() {
+        return forwarding.namespace();
     }
 
-    public boolean pushed() {
-        return push != null && push.isActive();
-    }
-
-    public boolean pushedBy(String name) {
-        return pushed() && push.mirror().equals(name);
-    }
-
-    /** Whether a handover has made the topic read-only. */
-    public boolean handingOver() {
-        return push != null && push.stage().isReadOnly();
+    /** The metadata index of the last change of its forwarding. */
+    public long forwardingIndex() {
+        return forwarding.index();
     }
 }

@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -130,12 +131,8 @@ public sealed interface TopicRecord extends ClusterRecord {
             if (topic == null) {
                 return ClusterRules.unknownTopic(id);
             }
-            return topic.mirrored() || ClusterRules.stopping(state, topic)
-                    ? Refusal.of(
-                            Errors.INVALID_REQUEST,
-                            "Topic '" + topic.name() + "' belongs to the mirror '" + topic.mirror()
-                                    + "': stop mirroring it before you delete it.")
-                    : ClusterRules.ofPushed(topic);
+            return ClusterRules.checkDeleteOrGrow(topic, ClusterRules.replayedRole(state, topic))
+                    .orElse(null);
         }
 
         @Override
@@ -201,11 +198,9 @@ public sealed interface TopicRecord extends ClusterRecord {
             if (topic == null) {
                 return ClusterRules.unknownTopic(id);
             }
-            if ((topic.mirrored() || ClusterRules.stopping(state, topic)) && !byMirror) {
-                return ClusterRules.growthOfAMirrorTopic(topic);
-            }
-            if (topic.pushed()) {
-                return ClusterRules.ofPushed(topic);
+            Optional<Refusal> inUse = ClusterRules.checkDeleteOrGrow(topic, ClusterRules.replayedRole(state, topic));
+            if (inUse.isPresent() && (!byMirror || topic.role().isPushed())) {
+                return inUse.get();
             }
             if (firstPartition != topic.partitions()) {
                 return Refusal.of(

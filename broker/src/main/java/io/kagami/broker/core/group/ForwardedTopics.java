@@ -44,7 +44,7 @@ public record ForwardedTopics(Map<String, String> mirrors, Map<String, Predicate
 
     /** A stop clamps the offsets before it makes a partition writable, so groups wait until it has finished. */
     private static boolean includes(TopicImage topic) {
-        return topic != null && topic.forwarding().isOn() && (topic.mirrored() || topic.stopping());
+        return topic != null && topic.role().isOrWasForwarded() && topic.role().isWrittenByMirror();
     }
 
     /** The mirrors that must admit the group. */

@@ -20,6 +20,7 @@ import io.kagami.broker.core.cluster.MirrorRecord.TopicAdopted;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
@@ -159,12 +160,11 @@ public final class ClusterMetadataPort implements LocalCluster {
                 topic.name(),
                 topic.id(),
                 topic.partitions(),
-                topic.mirror(),
-                topic.desired(),
+                topic.role(),
                 topic.sourceTopicId(),
                 topic.desiredIndex(),
-                topic.permits(),
-                topic.forwarding());
+                topic.aliasNamespace(),
+                topic.forwardingIndex());
     }
 
     @Override
@@ -250,14 +250,10 @@ public final class ClusterMetadataPort implements LocalCluster {
         if (OwnTopics.contains(topic)) {
             return CompletableFuture.failedFuture(internalTopic(topic));
         }
-        if (existing.mirrored() || existing.stopping()) {
-            MirrorError error = mirror.equals(existing.mirror())
-                    ? MirrorError.INVALID_CLUSTER_MIRROR_STATE
-                    : MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR;
-            return CompletableFuture.failedFuture(new Refused(
-                    error.code(),
-                    "Topic '" + topic + "' belongs to the mirror '" + existing.mirror()
-                            + "', which is still stopping it. Retry when all its partitions are STOPPED."));
+        Optional<Refusal> refusal = ClusterRules.checkStart(existing, mirror);
+        if (refusal.isPresent()) {
+            return CompletableFuture.failedFuture(
+                    new Refused(refusal.get().errorCode(), refusal.get().message()));
         }
         return cluster.propose(new TopicAdopted(existing.id(), mirror, sourceTopicId, permits))
                 .thenApply(image -> require(image, topic));

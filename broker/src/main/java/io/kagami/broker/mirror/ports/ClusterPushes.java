@@ -60,7 +60,7 @@ public final class ClusterPushes implements LocalPushes, AutoCloseable {
     @Override
     public List<PushedTopic> of(String mirror) {
         return cluster.image().topics().values().stream()
-                .filter(topic -> topic.pushedBy(mirror))
+                .filter(topic -> topic.role().isPushedBy(mirror))
                 .map(ClusterPushes::pushed)
                 .sorted(Comparator.comparing(PushedTopic::name))
                 .toList();

@@ -42,9 +42,9 @@ public record MirrorAclsPort(SecurityWriter security, Optional<Authorizer> autho
                 .forEach(topic -> topics.put(
                         topic.name(),
                         new DestinationAcls.Topic(
-                                topic.pushed() ? topic.push().mirror() : topic.mirror(),
+                                topic.role().isPushed() ? topic.role().pusher() : topic.mirror(),
                                 topic.mirrored(),
-                                topic.forwarded() || copiesBack(topic))));
+                                topic.role().isForwarded() || copiesBack(topic))));
         return new DestinationAcls(
                 rules.superUsers(),
                 rules.allowIfNoAcl(),

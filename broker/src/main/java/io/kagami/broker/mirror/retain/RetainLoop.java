@@ -124,7 +124,7 @@ public final class RetainLoop implements RetainCalls, AutoCloseable {
                 .filter(found -> key.partition() < found.partitions())
                 .orElse(null);
         if (image.index() < key.id()
-                || (topic != null && topic.pushed() && topic.push().id() == key.id())) {
+                || (topic != null && topic.role().isPushed() && topic.push().id() == key.id())) {
             return completedFuture(null);
         }
         Mirroring mirroring = topic == null

@@ -81,7 +81,7 @@ public final class RecordVerifier implements AutoCloseable {
     public CompletionStage<VerifyMirrorRecordsResponse> verify(VerifyMirrorRecordsRequest request) {
         TopicImage topic = cluster.image().topics().get(request.topic());
         if (topic == null
-                || !(request.mirror().equals(topic.mirror()) || topic.pushedBy(request.mirror()))
+                || !(request.mirror().equals(topic.mirror()) || topic.role().isPushedBy(request.mirror()))
                 || request.partition() < 0
                 || request.partition() >= topic.partitions()) {
             throw new Refused(MirrorError.TOPIC_NOT_IN_CLUSTER_MIRROR.code(), "the mirror has no such partition");
@@ -94,7 +94,7 @@ public final class RecordVerifier implements AutoCloseable {
         if (!partition.ledBy(cluster.nodeId())) {
             throw new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "the partition's leader has changed");
         }
-        if (topic.pushedBy(request.mirror())) {
+        if (topic.role().isPushedBy(request.mirror())) {
             return inspections.verifyPushed(request, topic.id());
         }
         List<Integer> brokers =

@@ -60,7 +60,7 @@ public final class VerifyFindings {
     public CompletionStage<VerifyMirrorRecordsResponse> verify(VerifyMirrorRecordsRequest request) {
         TopicImage topic = node.cluster().image().topics().get(request.topic());
         CompletionStage<VerifyMirrorRecordsResponse> compared = verifier.verify(request);
-        if (topic == null || topic.pushedBy(request.mirror())) {
+        if (topic == null || topic.role().isPushedBy(request.mirror())) {
             return compared;
         }
         return compared.thenCompose(response -> Tasks.orTimeout(update(topic, request, response), WAIT_MS)

@@ -90,7 +90,7 @@ class PushRulesTest {
         assertThat(cluster.apply(to(Stage.HANDED_OVER, TERM + 1))).isPresent();
         cluster.apply(to(Stage.PREPARING, TERM));
         assertThat(cluster.apply(decision)).isPresent();
-        assertThat(topic().handingOver()).isFalse();
+        assertThat(topic().role().isHandingOver()).isFalse();
 
         cluster.apply(to(Stage.RESTORING, TERM));
         assertThat(stores(

@@ -9,6 +9,8 @@ import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.TargetConfigs;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.Causes;
@@ -76,30 +78,28 @@ final class HandoverCommand implements Runnable {
     }
 
     private void admit(String name) {
-        PushedTopic topic = mirror.pushed(name)
-                .filter(found -> found.push().stage() != Push.Stage.ENDING)
-                .orElse(null);
-        if (topic == null && !isStandby(name)) {
-            refusals.add(PushResults.refused(name, StatusCode.NOT_PUSHED.of()));
+        Verdict verdict = stages.decide(name, Command.HANDOVER);
+        PushedTopic topic = mirror.pushed(name).orElse(null);
+        if (verdict.isRefused() && verdict.cause().is(StatusCode.NOT_PUSHED) && !isStandby(name)) {
+            refusals.add(PushResults.refused(name, verdict.cause()));
             return;
         }
         notices.put(
                 name,
                 new ArrayList<>(operation.request().isDryRun() ? List.of() : List.of(StatusCode.HANDED_OVER.of())));
-        if (topic != null && topic.push().stage() != Push.Stage.HANDED_OVER) {
+        if (topic != null && !verdict.isUnchanged()) {
             open.add(topic);
             operation
                     .expiry(name)
-                    .or(() -> obstacle(topic).map(cause -> PushResults.refused(name, cause)))
+                    .or(() -> obstacle(topic, verdict).map(cause -> PushResults.refused(name, cause)))
                     .ifPresent(refusals::add);
         }
     }
 
-    private Optional<Notice> obstacle(PushedTopic topic) {
+    private Optional<Notice> obstacle(PushedTopic topic, Verdict verdict) {
         return topic.push()
                 .failure()
-                .or(() -> Optional.of(StatusCode.TOPIC_PAUSED.of())
-                        .filter(notice -> topic.push().paused()))
+                .or(() -> Optional.ofNullable(verdict.cause()))
                 .or(() -> Optional.ofNullable(mirror.config().exclude().excludedBy(topic.name()))
                         .map(StatusCode.EXCLUDED_BY_RULE::of))
                 .or(new HandoverRetention(peers, operation, topic)::obstacle);
@@ -108,8 +108,8 @@ final class HandoverCommand implements Runnable {
     private boolean isStandby(String name) {
         return mirror.cluster()
                 .topic(name)
-                .filter(topic ->
-                        mirror.covers(name) && (topic.permits().contains(Permit.HANDOVER) || operation.precedes(topic)))
+                .filter(topic -> mirror.covers(name)
+                        && (mirror.decide(topic, Command.HANDOVER).isUnchanged() || operation.precedes(topic)))
                 .isPresent();
     }
 

@@ -11,6 +11,9 @@ import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.PushProgress;
 import io.kagami.mirror.core.TargetMemory;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
@@ -92,8 +95,8 @@ final class PushCommand implements Runnable {
                 .orElseThrow(() -> new Refused(
                         Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "the topic does not exist on this cluster"));
         Optional<Push> push = mirror.pushes().find(name).map(PushedTopic::push);
-        boolean running = push.filter(found -> found.isActive() && found.stage() != Push.Stage.ENDING)
-                .isPresent();
+        boolean running =
+                local.role().isPushed() && !(local.role() instanceof TopicRole.Pushed pushed && pushed.ending());
         if (running == ends() || push.flatMap(Push::failure).isPresent()) {
             if (operation.expiry(name).isPresent()) {
                 return completedFuture(operation.expiry(name).get());
@@ -105,7 +108,7 @@ final class PushCommand implements Runnable {
             }
         }
         Runnable release = stages.claim(List.of(name), operation);
-        return Flow.attempt(() -> ends() ? end(name) : start(local, push))
+        return Flow.attempt(() -> ends() ? end(name) : start(local))
                 .whenComplete((result, failure) -> release.run())
                 .thenCompose(
                         result -> result.errorCode() != 0 || operation.request().isDryRun()
@@ -136,15 +139,11 @@ final class PushCommand implements Runnable {
                 });
     }
 
-    private CompletableFuture<TopicResult> start(LocalTopic local, Optional<Push> push) {
+    private CompletableFuture<TopicResult> start(LocalTopic local) {
         String rule = mirror.config().exclude().excludedBy(local.name());
-        Push active = push.filter(Push::isActive).orElse(null);
-        if (active != null && !active.mirror().equals(mirror.name())) {
-            throw new Halt(StatusCode.TOPIC_PUSHED.of(active.mirror()));
-        } else if (active != null && (active.stage().isReadOnly() || active.stage() == Push.Stage.ENDING)) {
-            throw new Halt(stages.pending(local.name(), active.stage()));
-        } else if (!mirror.partitionsOf(local).stream().allMatch(mirror.leadership()::released)) {
-            throw new Halt(StatusCode.PUSH_OF_READ_ONLY.of());
+        Verdict verdict = stages.decide(local.name(), Command.PUSH);
+        if (verdict.isRefused()) {
+            throw new Halt(verdict.cause());
         } else if (rule != null) {
             // The mirror would not copy it back after the handover.
             throw new Halt(StatusCode.EXCLUDED_BY_RULE.of(rule));
@@ -155,14 +154,12 @@ final class PushCommand implements Runnable {
     private CompletableFuture<TopicResult> end(String name) {
         boolean force = forced();
         return peers.flow().retry(PushPeers.RETRY_MS, () -> {
-            PushedTopic topic = mirror.pushes()
-                    .find(name)
-                    .filter(found -> found.push().mirror().equals(mirror.name()))
-                    .orElseThrow(() -> new Halt(StatusCode.NOT_PUSHED.of()));
-            if (topic.push().stage().isReadOnly() && !force) {
-                throw new Halt(stages.pending(name, topic.push().stage()));
+            Verdict verdict = stages.decide(name, Command.PUSH_OFF).withForce(force);
+            if (verdict.isRefused()) {
+                throw new Halt(verdict.cause());
             }
-            boolean unchanged = operation.request().isDryRun() || !topic.push().isActive();
+            PushedTopic topic = mirror.pushes().find(name).orElseThrow(() -> new Halt(StatusCode.NOT_PUSHED.of()));
+            boolean unchanged = operation.request().isDryRun() || verdict.isUnchanged();
             boolean forgets = force
                     && !operation.request().isDryRun()
                     && topic.push().memory().recreation() != null;
@@ -171,7 +168,7 @@ final class PushCommand implements Runnable {
                             forgets ? peers.remember(topic.topicId(), TargetMemory.NONE) : completedFuture(null))
                     .thenApply(stored -> PushResults.ok(
                             name,
-                            force && topic.push().isActive() ? List.of(StatusCode.PUSH_CONFIGS_KEPT.of()) : List.of()));
+                            force && verdict.proceeds() ? List.of(StatusCode.PUSH_CONFIGS_KEPT.of()) : List.of()));
         });
     }
 

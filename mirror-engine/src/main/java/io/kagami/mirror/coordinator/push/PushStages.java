@@ -9,6 +9,8 @@ import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.Push;
 import io.kagami.mirror.core.TargetConfigs;
 import io.kagami.mirror.core.TargetMemory;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.source.TargetTopics;
@@ -211,6 +213,21 @@ final class PushStages {
                                     "a broker of the target does not have " + TargetConfigs.describe(missing)
                                             + " for topic " + topic.name() + " yet");
                         }));
+    }
+
+    /** As the rules decide, but the refusal of a topic between two stages says what it waits for. A deleted topic is refused. */
+    Verdict decide(String topic, Command command) {
+        Verdict verdict = peers.mirror()
+                .cluster()
+                .topic(topic)
+                .map(local -> peers.mirror().decide(local, command))
+                .orElse(new Verdict(Verdict.Outcome.REFUSED, StatusCode.NOT_PUSHED.of()));
+        Notice cause = verdict.cause();
+        return cause != null
+                        && problems.containsKey(topic)
+                        && (cause.is(StatusCode.HANDOVER_PENDING) || cause.is(StatusCode.PUSH_PENDING))
+                ? new Verdict(verdict.outcome(), cause.with("reason", problems.get(topic)))
+                : verdict;
     }
 
     /** Why the topic has not left the stage. */

@@ -7,6 +7,8 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.LocalPushes.StageChange;
@@ -75,11 +77,11 @@ public final class Pushes {
 
     /** Also cancels a handover that is not decided. */
     public CompletableFuture<List<TopicResult>> pause(List<PushedTopic> topics) {
-        return change(topics, topic -> !topic.push().paused(), topic -> topic.paused(true));
+        return change(topics, Command.PAUSE, topic -> true, topic -> topic.paused(true));
     }
 
     public CompletableFuture<List<TopicResult>> resume(List<PushedTopic> topics) {
-        return change(topics, topic -> topic.push().paused(), topic -> topic.paused(false));
+        return change(topics, Command.RESUME, topic -> true, topic -> topic.paused(false));
     }
 
     /** Sets the target's configs again, and waits a few seconds for the failed partitions to check its logs. */
@@ -89,6 +91,7 @@ public final class Pushes {
                 .toList();
         return change(
                         topics,
+                        Command.RECOVER,
                         topic -> topic.push().failure().isPresent(),
                         topic -> new StageChange(
                                 topic.topicId(),
@@ -121,7 +124,10 @@ public final class Pushes {
     }
 
     private CompletableFuture<List<TopicResult>> change(
-            List<PushedTopic> selected, Predicate<PushedTopic> applies, Function<PushedTopic, StageChange> change) {
+            List<PushedTopic> selected,
+            Command command,
+            Predicate<PushedTopic> applies,
+            Function<PushedTopic, StageChange> change) {
         if (selected.isEmpty()) {
             return completedFuture(List.of());
         }
@@ -130,16 +136,16 @@ public final class Pushes {
             List<StageChange> changes = new ArrayList<>();
             for (PushedTopic before : selected) {
                 PushedTopic topic = peers.mirror().pushed(before.name()).orElse(null);
+                Verdict verdict = stages.decide(before.name(), command);
                 if (topic == null) {
                     results.add(PushResults.refused(before.name(), StatusCode.SUPERSEDED.of()));
-                } else if (topic.push().stage() == Push.Stage.HANDED_OVER
-                        || topic.push().stage() == Push.Stage.ENDING) {
-                    results.add(PushResults.refused(
-                            topic.name(),
-                            stages.pending(topic.name(), topic.push().stage())));
+                } else if (verdict.isRefused()) {
+                    results.add(PushResults.refused(topic.name(), verdict.cause()));
                 } else {
                     results.add(PushResults.ok(topic.name(), List.of()));
-                    Optional.of(topic).filter(applies).map(change).ifPresent(changes::add);
+                    if (verdict.proceeds() && applies.test(topic)) {
+                        changes.add(change.apply(topic));
+                    }
                 }
             }
             return peers.change(changes).thenApply(stored -> results);

@@ -88,7 +88,7 @@ final class TailWriters {
     }
 
     private boolean isOwn(MirrorPartition id, long producerId) {
-        return (ProducerAlias.isAlias(producerId) && local.forwarding().namespace() >= 0)
+        return (ProducerAlias.isAlias(producerId) && local.hasBeenForwarded())
                 || peers.mirror()
                         .pushes()
                         .find(id.topic())

@@ -1,5 +1,6 @@
-package io.kagami.mirror.core;
+package io.kagami.mirror.core.role;
 
+import io.kagami.mirror.core.TopicSelector;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -13,7 +14,7 @@ public final class MetadataDiff {
     private MetadataDiff() {}
 
     /** A topic of this mirror; {@code sourceTopicId} zero when the source has none. */
-    public record Local(String name, Uuid sourceTopicId, int partitions, Desired desired) {}
+    public record Local(String name, Uuid sourceTopicId, int partitions, TopicRole role) {}
 
     /** A topic at the source that was described without error. */
     public record Source(String name, Uuid topicId, int partitions) {}
@@ -61,7 +62,7 @@ public final class MetadataDiff {
             TopicSelector excluded) {
         List<Finding> findings = new ArrayList<>();
         for (Local local : topics) {
-            if (local.desired() == Desired.STOPPED || unreadable.contains(local.name())) {
+            if (!local.role().isMirrored() || unreadable.contains(local.name())) {
                 continue;
             }
             compareOne(local, source.get(local.name()), excluded, findings);
@@ -99,7 +100,9 @@ public final class MetadataDiff {
             findings.add(new Finding.Shrunk(local.name(), local.partitions(), there.partitions()));
         }
         String pattern = excluded.excludedBy(local.name());
-        if (pattern != null && local.desired() == Desired.MIRRORING) {
+        if (pattern != null
+                && RoleRules.decide(local.role(), Command.EXCLUDE, local.role().mirror())
+                        .proceeds()) {
             findings.add(new Finding.Excluded(local.name(), pattern));
         }
     }
