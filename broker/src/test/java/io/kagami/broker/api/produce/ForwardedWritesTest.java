@@ -25,7 +25,7 @@ class ForwardedWritesTest {
                 ByteBuffer.allocate(1),
                 result -> completedFuture(null),
                 new CompletableFuture<>());
-        writes.submit(List.of(batch), frameBytes, 0, new Session(new InetSocketAddress(0), "PLAINTEXT"));
+        writes.submit(List.of(batch), frameBytes, 0, (short) 9, new Session(new InetSocketAddress(0), "PLAINTEXT"));
         return waiting.get(waiting.size() - 1).fits();
     }
 
