@@ -8,7 +8,8 @@ import io.kagami.cli.wire.StoredMirrors;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
-import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.CopyState;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -130,9 +131,10 @@ final class DescribeAction extends MirrorAction {
 
     /** A partition whose leader does not respond may have failed too. */
     private static String noneFailed(List<MirrorDescription> mirrors) {
-        boolean allKnown = MirrorRows.rows(mirrors).stream()
-                        .noneMatch(row -> row.partition().state().equals("UNKNOWN"))
-                && !new PushRows(mirrors).has(PushState.UNKNOWN);
+        boolean allKnown = mirrors.stream()
+                .flatMap(mirror ->
+                        Stream.concat(TopicSummary.mirrored(mirror).stream(), TopicSummary.pushed(mirror).stream()))
+                .allMatch(topic -> topic.partitionsIn(CopyState.UNKNOWN) == 0);
         return allKnown ? "No failed partitions." : "No partition is known to have failed, but some are UNKNOWN.";
     }
 }

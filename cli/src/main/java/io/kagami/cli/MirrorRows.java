@@ -13,6 +13,7 @@ import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.CopyState;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -32,9 +33,6 @@ import java.util.stream.Collectors;
 
 /** Mirrors as rows under the operator's columns, and as JSON. */
 final class MirrorRows {
-
-    private static final String FAILED = "FAILED";
-    private static final String STOPPED = "STOPPED";
 
     /** A source that is asked answers more often. */
     private static final long OLD_MS = 5_000;
@@ -86,7 +84,7 @@ final class MirrorRows {
                 topic.desiredState(),
                 topic.originPath(),
                 topic.partitions().stream()
-                        .filter(p -> p.state().equals(FAILED))
+                        .filter(p -> CopyState.of(p) == CopyState.FAILED)
                         .toList());
     }
 
@@ -132,7 +130,7 @@ final class MirrorRows {
                     p.partition(),
                     Numbers.plain(p.sourceOffset()),
                     Numbers.plain(p.destinationOffset()),
-                    p.state().equals(STOPPED) && p.lag() < 0 ? "-" : Numbers.plain(p.lag()),
+                    CopyState.of(p) == CopyState.STOPPED && p.lag() < 0 ? "-" : Numbers.plain(p.lag()),
                     p.state()));
             if (anyLeftOut) {
                 cells.add(
@@ -265,7 +263,7 @@ final class MirrorRows {
     /** The progress of each drain that is under way. */
     static List<String> drains(MirrorDescription mirror) {
         return mirror.syncs().stream()
-                .filter(sync -> sync.name().equals("drain"))
+                .filter(sync -> sync.name().equals(MirrorSync.DRAIN))
                 .flatMap(sync -> sync.notes().stream())
                 .map(note -> "Draining: " + note)
                 .toList();
@@ -319,7 +317,7 @@ final class MirrorRows {
     /** The differences and warnings that the mirror's status does not name already; all notes if they have no codes. */
     private static List<String> notable(MirrorSync sync, MirrorHealth health) {
         if (sync.details() == null) {
-            return sync.name().equals("drain") ? List.of() : sync.notes();
+            return sync.name().equals(MirrorSync.DRAIN) ? List.of() : sync.notes();
         }
         List<Notice> differences = new ArrayList<>(sync.details().differences());
         differences.removeAll(health.held());
@@ -360,7 +358,7 @@ final class MirrorRows {
     private static Optional<String> oldEnds(MirrorDescription mirror) {
         List<MirrorPartitionDescription> unknown = mirror.topics().stream()
                 .flatMap(topic -> topic.partitions().stream())
-                .filter(partition -> partition.lag() < 0 && !partition.state().equals(STOPPED))
+                .filter(partition -> partition.lag() < 0 && CopyState.of(partition) != CopyState.STOPPED)
                 .toList();
         LongSummaryStatistics agesMs = unknown.stream()
                 .filter(partition -> partition.sourceOffset() >= 0)

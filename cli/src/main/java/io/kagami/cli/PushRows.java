@@ -9,8 +9,8 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.CopyState;
 import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.PushState;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -41,12 +41,8 @@ final class PushRows {
         return rows.isEmpty();
     }
 
-    boolean has(PushState state) {
-        return in(state).findAny().isPresent();
-    }
-
-    private Stream<Row> in(PushState state) {
-        return rows.stream().filter(row -> state.name().equals(row.partition().state()));
+    private Stream<Row> failed() {
+        return rows.stream().filter(row -> CopyState.of(row.partition()) == CopyState.FAILED);
     }
 
     Table offsets() {
@@ -61,14 +57,14 @@ final class PushRows {
                     Numbers.plain(p.destinationOffset()),
                     Numbers.plain(p.sourceOffset()),
                     Numbers.plain(p.lag()),
-                    row.topic().shownState(p));
+                    CopyState.shownName(row.topic(), p));
         }
         return table;
     }
 
     Table failures() {
         Table table = new Table("MIRROR", "PUSHED-TOPIC", "PARTITION", "STATE", "ERROR");
-        in(PushState.FAILED).forEach(row -> {
+        failed().forEach(row -> {
             MirrorPartitionDescription p = row.partition();
             table.row(
                     row.mirror(),
@@ -91,8 +87,7 @@ final class PushRows {
                                 row.partition().notes()))
                         .toList(),
                 "push of "));
-        in(PushState.FAILED)
-                .flatMap(row -> Optional.ofNullable(row.partition().error())
+        failed().flatMap(row -> Optional.ofNullable(row.partition().error())
                         .flatMap(Notice::remedy)
                         .map(remedy -> remedy.command(row.mirror(), row.topic().topic()))
                         .stream())

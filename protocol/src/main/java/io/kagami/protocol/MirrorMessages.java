@@ -13,9 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -574,15 +572,6 @@ public final class MirrorMessages {
                     others);
         }
 
-        /** {@code topics} without the stopped ones that are also in {@code pushes}. */
-        public List<MirrorTopicDescription> unpushedTopics() {
-            Set<String> pushed =
-                    pushes.stream().map(MirrorTopicDescription::topic).collect(Collectors.toSet());
-            return topics.stream()
-                    .filter(topic -> !pushed.contains(topic.topic()))
-                    .toList();
-        }
-
         public MirrorDescription with(SourceCheck result) {
             return with(errorMessage, topics, syncs, result);
         }
@@ -852,6 +841,9 @@ public final class MirrorMessages {
         /** The name of an entry that is no sync: its error names the hung disks of the destination. */
         public static final String HUNG_DISKS = "hung-disks";
 
+        /** The name of an entry that is no sync: its notes tell what a drain is waiting for. */
+        public static final String DRAIN = "drain";
+
         public MirrorSync(String name, String state, String errorMessage, long lastSuccessAgoMs, List<String> notes) {
             this(name, state, errorMessage, lastSuccessAgoMs, notes, null);
         }
@@ -866,17 +858,7 @@ public final class MirrorMessages {
             Uuid topicId,
             @Nullable String desiredState,
             List<String> originPath,
-            List<MirrorPartitionDescription> partitions) {
-        /** The state to show for a partition. A handover and the end of a push are states of the topic only. */
-        public String shownState(MirrorPartitionDescription partition) {
-            boolean ofTopic = "HANDING_OVER".equals(desiredState) || "ENDING".equals(desiredState);
-            return ofTopic
-                            && !partition.state().equals("FAILED")
-                            && !partition.state().equals("UNKNOWN")
-                    ? desiredState
-                    : partition.state();
-        }
-    }
+            List<MirrorPartitionDescription> partitions) {}
 
     /**
      * Numbers that are not known are -1, never 0.

@@ -1,9 +1,12 @@
 package io.kagami.broker.status;
 
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.Lag;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.List;
 import java.util.Locale;
 import java.util.function.LongFunction;
+import java.util.stream.Collectors;
 
 /** Numbers as the page shows them. */
 final class Figures {
@@ -32,6 +35,15 @@ final class Figures {
             return lag.partitions() == 0 ? NOT_APPLICABLE : UNKNOWN;
         }
         return (lag.unknown() > 0 ? "≥ " : "") + unit.apply(lag.value());
+    }
+
+    /** The state of all partitions, or the number of partitions in each state. */
+    static String states(TopicSummary topic) {
+        return topic.partitionsByState().size() <= 1
+                ? topic.stateName()
+                : topic.partitionsByState().entrySet().stream()
+                        .map(each -> each.getValue() + " " + each.getKey())
+                        .collect(Collectors.joining(", "));
     }
 
     static String counted(long number, String noun) {

@@ -1,5 +1,6 @@
 package io.kagami.broker.status;
 
+import io.kagami.protocol.status.Lag;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

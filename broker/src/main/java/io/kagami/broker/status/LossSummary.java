@@ -4,6 +4,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -17,9 +18,9 @@ import java.util.stream.Collectors;
  */
 record LossSummary(String headline, String detail, Severity severity, String command) {
     /** One summary for the mirrored topics and one for those that have failed over, if there are any. */
-    static List<LossSummary> of(MirrorDescription mirror, List<TopicStatus> topics) {
-        Map<Boolean, List<TopicStatus>> stopped =
-                topics.stream().collect(Collectors.partitioningBy(TopicStatus::hasFailedOver));
+    static List<LossSummary> of(MirrorDescription mirror, List<TopicSummary> topics) {
+        Map<Boolean, List<TopicSummary>> stopped =
+                topics.stream().collect(Collectors.partitioningBy(TopicSummary::hasFailedOver));
         List<LossSummary> summaries = new ArrayList<>();
         if (!stopped.get(false).isEmpty()) {
             summaries.add(beforeFailover(mirror, stopped.get(false)));
@@ -30,11 +31,14 @@ record LossSummary(String headline, String detail, Severity severity, String com
         return summaries;
     }
 
-    private static FailoverLoss total(List<TopicStatus> topics) {
-        return topics.stream().map(TopicStatus::loss).reduce(FailoverLoss::plus).orElseThrow();
+    private static FailoverLoss total(List<TopicSummary> topics) {
+        return topics.stream()
+                .map(TopicSummary::loss)
+                .reduce(FailoverLoss::plus)
+                .orElseThrow();
     }
 
-    private static LossSummary beforeFailover(MirrorDescription mirror, List<TopicStatus> topics) {
+    private static LossSummary beforeFailover(MirrorDescription mirror, List<TopicSummary> topics) {
         FailoverLoss loss = total(topics);
         Long ageMs = mirror.health().offsetsAgeMs();
         String offsets = ageMs == null
@@ -50,7 +54,7 @@ record LossSummary(String headline, String detail, Severity severity, String com
                 CommandText.of("kagami mirrors check {mirror}", mirror.mirror()));
     }
 
-    private static LossSummary afterFailover(MirrorDescription mirror, List<TopicStatus> topics) {
+    private static LossSummary afterFailover(MirrorDescription mirror, List<TopicSummary> topics) {
         String command = CommandText.of("kagami mirrors receipt {mirror}", mirror.mirror());
         String count = Figures.counted(topics.size(), "topic");
         long firstMs = topics.stream()

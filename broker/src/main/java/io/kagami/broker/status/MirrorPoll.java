@@ -2,6 +2,8 @@ package io.kagami.broker.status;
 
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.status.Lag;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -53,7 +55,9 @@ final class MirrorPoll {
             inFlight = null;
             history.add(
                     latest.atMs(),
-                    latest.error() == null ? Lag.records(MirrorStatus.partitions(latest.description())) : Lag.UNKNOWN);
+                    latest.error() == null
+                            ? TopicSummary.totalRecords(TopicSummary.mirrored(latest.description()))
+                            : Lag.UNKNOWN);
         }
     }
 

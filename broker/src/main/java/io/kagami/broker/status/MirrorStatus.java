@@ -4,13 +4,13 @@ import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
-import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.Lag;
 import io.kagami.protocol.status.MirrorHealth;
-import io.kagami.protocol.status.MirrorHealth.TopicLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -42,8 +42,8 @@ record MirrorStatus(
         List<String> differences,
         Lag records,
         Lag millis,
-        List<TopicStatus> topics,
-        List<TopicStatus> pushes,
+        List<TopicSummary> topics,
+        List<TopicSummary> pushes,
         List<ForwardedTopic> forwards,
         List<Failure> failures,
         List<MirrorSync> syncs,
@@ -82,24 +82,15 @@ record MirrorStatus(
 
     /** @param outdated why the description is not current, or null if it is */
     static MirrorStatus of(MirrorDescription mirror, String outdated) {
-        List<MirrorPartitionDescription> partitions = partitions(mirror);
-        Map<String, FailoverLoss> losses =
-                mirror.health().losses().stream().collect(Collectors.toMap(TopicLoss::topic, TopicLoss::loss));
-        List<TopicStatus> topics = mirror.topics().stream()
-                .map(topic -> TopicStatus.of(topic, losses.getOrDefault(topic.topic(), FailoverLoss.UNKNOWN)))
-                .sorted(TopicStatus.WORST_FIRST)
-                .toList();
-        List<TopicStatus> pushes = mirror.pushes().stream()
-                .map(topic -> TopicStatus.of(topic, FailoverLoss.UNKNOWN))
-                .sorted(TopicStatus.WORST_FIRST)
-                .toList();
+        List<TopicSummary> topics = TopicSummary.mirrored(mirror);
+        List<TopicSummary> pushes = TopicSummary.pushed(mirror);
         List<ForwardedTopic> forwards =
                 mirror.forwards().stream().sorted(ForwardedTopic.worstFirst()).toList();
         boolean failedOver =
-                pushes.isEmpty() && !topics.isEmpty() && topics.stream().allMatch(TopicStatus::hasFailedOver);
-        List<String> notes = notes(mirror, outdated, failedOver);
+                pushes.isEmpty() && !topics.isEmpty() && topics.stream().allMatch(TopicSummary::hasFailedOver);
+        List<String> notes = notes(mirror, pushes, outdated, failedOver);
         Label source = source(mirror.health());
-        Lag records = Lag.records(partitions);
+        Lag records = TopicSummary.totalRecords(topics);
         return new MirrorStatus(
                 mirror.mirror(),
                 mirror.sourceBootstrapServers(),
@@ -110,21 +101,22 @@ record MirrorStatus(
                 notes,
                 differences(mirror),
                 records,
-                Lag.millis(partitions),
+                TopicSummary.longestMillis(topics),
                 topics,
                 pushes,
                 forwards,
-                failures(mirror),
+                failures(mirror, Stream.concat(topics.stream(), pushes.stream()).toList()),
                 mirror.syncs().stream()
                         .map(sync -> source.severity() == Severity.ERROR ? withoutSource(sync) : sync)
                         .toList(),
                 LossSummary.of(mirror, topics),
                 topics.stream()
                         .filter(topic -> !topic.hasFailedOver())
-                        .map(TopicStatus::loss)
+                        .map(TopicSummary::loss)
                         .reduce(FailoverLoss::plus)
                         .orElse(FailoverLoss.UNKNOWN),
-                partitions.stream()
+                mirror.topics().stream()
+                        .flatMap(topic -> topic.partitions().stream())
                         .mapToLong(MirrorPartitionDescription::measuredAgoMs)
                         .filter(ms -> ms >= 0)
                         .min()
@@ -139,15 +131,9 @@ record MirrorStatus(
                 : sync;
     }
 
-    static List<MirrorPartitionDescription> partitions(MirrorDescription mirror) {
-        return mirror.topics().stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .toList();
-    }
-
     /** Whether the lag and the syncs of mirroring have nothing to show. */
     boolean onlyPushes() {
-        return !pushes.isEmpty() && topics.stream().allMatch(TopicStatus::hasFailedOver);
+        return !pushes.isEmpty() && topics.stream().allMatch(TopicSummary::hasFailedOver);
     }
 
     private static Label source(MirrorHealth health) {
@@ -165,14 +151,14 @@ record MirrorStatus(
     }
 
     private static Label verdict(
-            List<TopicStatus> topics,
-            List<TopicStatus> pushes,
+            List<TopicSummary> topics,
+            List<TopicSummary> pushes,
             List<ForwardedTopic> forwards,
             Label source,
             Lag records,
             List<String> notes) {
         Severity worst = Stream.concat(topics.stream(), pushes.stream())
-                .map(TopicStatus::severity)
+                .map(topic -> Severity.of(topic.rank()))
                 .min(Comparator.naturalOrder())
                 .orElse(Severity.OK);
         if (worst == Severity.ERROR) {
@@ -193,13 +179,14 @@ record MirrorStatus(
         if (worst == Severity.WARNING || source.severity() == Severity.WARNING || !notes.isEmpty()) {
             return new Label("Needs attention", Severity.WARNING);
         }
-        if (topics.stream().allMatch(TopicStatus::hasFailedOver) && !pushes.isEmpty()) {
+        if (topics.stream().allMatch(TopicSummary::hasFailedOver) && !pushes.isEmpty()) {
             return new Label("Pushing", Severity.OK);
         }
         return new Label(records.value() == 0 ? "Caught up" : "Mirroring", Severity.OK);
     }
 
-    private static List<String> notes(MirrorDescription mirror, String outdated, boolean failedOver) {
+    private static List<String> notes(
+            MirrorDescription mirror, List<TopicSummary> pushes, String outdated, boolean failedOver) {
         List<String> notes = new ArrayList<>();
         if (outdated != null) {
             notes.add(outdated);
@@ -216,11 +203,11 @@ record MirrorStatus(
             if (sync.errorMessage() != null && (!unreachable || sync.name().equals(MirrorSync.HUNG_DISKS))) {
                 notes.add("Sync of " + sync.name() + ": " + sync.errorMessage());
             }
-            if (sync.name().equals("drain")) {
+            if (sync.name().equals(MirrorSync.DRAIN)) {
                 sync.notes().forEach(note -> notes.add("Draining: " + note));
             }
         }
-        notes.addAll(pushNotes(mirror));
+        notes.addAll(pushNotes(pushes));
         notes.addAll(forwardNotes(mirror));
         String losses = mirror.losses().stream()
                 .filter(loss -> loss.unacknowledged() > 0)
@@ -234,16 +221,15 @@ record MirrorStatus(
     }
 
     /** One example for each code. An open transaction is normal, and shows as lag. */
-    private static Collection<String> pushNotes(MirrorDescription mirror) {
+    private static Collection<String> pushNotes(List<TopicSummary> pushes) {
         Map<String, String> byCode = new TreeMap<>();
-        for (MirrorTopicDescription topic : mirror.pushes()) {
-            for (MirrorPartitionDescription partition : topic.partitions()) {
-                partition.notes().stream()
-                        .filter(note -> !note.is(StatusCode.PUSH_OPEN_TRANSACTION))
-                        .forEach(note -> byCode.computeIfAbsent(
-                                note.code(),
-                                code -> "Push of " + topic.topic() + "-" + partition.partition() + ": " + note.text()));
-            }
+        for (TopicSummary topic : pushes) {
+            topic.notices().stream()
+                    .filter(each -> !each.notice().is(StatusCode.PUSH_OPEN_TRANSACTION))
+                    .forEach(each -> byCode.computeIfAbsent(
+                            each.notice().code(),
+                            code -> "Push of " + topic.name() + "-" + each.partition() + ": "
+                                    + each.notice().text()));
         }
         return byCode.values();
     }
@@ -268,21 +254,18 @@ record MirrorStatus(
     }
 
     /** Those that need an operator come before those that are still being retried. */
-    private static List<Failure> failures(MirrorDescription mirror) {
+    private static List<Failure> failures(MirrorDescription mirror, List<TopicSummary> topics) {
         List<Failure> failures = new ArrayList<>();
-        for (MirrorTopicDescription topic : Stream.concat(mirror.topics().stream(), mirror.pushes().stream())
-                .toList()) {
-            for (MirrorPartitionDescription partition : topic.partitions()) {
-                if (partition.state().equals(TopicStatus.FAILED)) {
-                    int attempt = partition.retryAttempt();
-                    failures.add(new Failure(
-                            topic.topic(),
-                            partition.partition(),
-                            attempt >= 0,
-                            attempt < 0 ? "NonRetryable" : attempt + "/" + mirror.retryAttemptsMax(),
-                            partition.error() == null ? StatusCode.UNCLASSIFIED.of("") : partition.error(),
-                            partition.notes()));
-                }
+        for (TopicSummary topic : topics) {
+            for (MirrorPartitionDescription partition : topic.failures()) {
+                int attempt = partition.retryAttempt();
+                failures.add(new Failure(
+                        topic.name(),
+                        partition.partition(),
+                        attempt >= 0,
+                        attempt < 0 ? "NonRetryable" : attempt + "/" + mirror.retryAttemptsMax(),
+                        partition.error() == null ? StatusCode.UNCLASSIFIED.of("") : partition.error(),
+                        partition.notes()));
             }
         }
         failures.sort((a, b) -> Boolean.compare(a.retrying(), b.retrying()));

@@ -12,6 +12,7 @@ import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.io.IOException;
 import java.io.InputStream;
@@ -217,7 +218,7 @@ final class StatusHtml {
     private void syncs(List<MirrorSync> syncs) {
         html.add("<p class=\"syncs\">");
         for (MirrorSync sync : syncs) {
-            if (!sync.name().equals("drain") && !sync.state().equals("NOT_APPLICABLE")) {
+            if (!sync.name().equals(MirrorSync.DRAIN) && !sync.state().equals("NOT_APPLICABLE")) {
                 long agoMs = sync.lastSuccessAgoMs();
                 html.add(
                         "<span>Sync of {}: <b>{}</b>{}</span>",
@@ -255,7 +256,7 @@ final class StatusHtml {
                 CommandText.of("kagami mirrors describe {mirror} --failed", mirror.name()));
     }
 
-    private void topics(MirrorStatus mirror, String title, String id, List<TopicStatus> topics) {
+    private void topics(MirrorStatus mirror, String title, String id, List<TopicSummary> topics) {
         html.add(
                 """
                 <h3>{}, worst first</h3><div class="scroll" id="{}-{}" tabindex="0"><table class="topics">
@@ -264,9 +265,9 @@ final class StatusHtml {
                 title,
                 id,
                 mirror.name());
-        for (TopicStatus topic : topics.subList(0, Math.min(topics.size(), TOPICS_MAX))) {
+        for (TopicSummary topic : topics.subList(0, Math.min(topics.size(), TOPICS_MAX))) {
             html.add("<tr data-topic=\"{}\"><td>{}</td><td>", topic.name(), topic.name());
-            badge(new Label(topic.state(), topic.severity()));
+            badge(new Label(Figures.states(topic), Severity.of(topic.rank())));
             html.add(
                     "</td><td>{}</td><td>{}</td><td>{}</td></tr>\n",
                     topic.partitions() == 0 ? Figures.UNKNOWN : Figures.count(topic.partitions()),

@@ -7,6 +7,7 @@ import io.kagami.broker.metrics.ScrapeServer;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.status.Lag;
 import io.kagami.protocol.status.NodeScrub;
 import java.net.InetAddress;
 import java.time.InstantSource;
@@ -119,6 +120,10 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
                         loop);
     }
 
+    private static Lag records(TotalLag total) {
+        return new Lag(total.records(), total.measured() + total.unknown(), total.unknown());
+    }
+
     private void followMirrors() {
         Map<String, MirrorSpec> mirrors = source.mirrors();
         polls.keySet().retainAll(mirrors.keySet());
@@ -131,7 +136,7 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
         followMirrors();
         return CompletableFuture.allOf(polls.entrySet().stream()
                 .map(poll -> source.lag(poll.getKey())
-                        .handle((total, failure) -> failure == null ? Lag.records(total) : Lag.UNKNOWN)
+                        .handle((total, failure) -> failure == null ? records(total) : Lag.UNKNOWN)
                         .thenAcceptAsync(poll.getValue()::addSample, loop)
                         .toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new));

@@ -2,6 +2,7 @@ package io.kagami.broker.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.status.Lag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;

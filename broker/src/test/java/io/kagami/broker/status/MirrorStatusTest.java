@@ -5,10 +5,12 @@ import static io.kagami.broker.status.Described.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.status.Lag;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -74,9 +76,9 @@ class MirrorStatusTest {
                         topic("e-failed", "MIRRORING:0 FAILED:-1 MIRRORING:0")),
                 null);
         assertThat(status.topics())
-                .extracting(TopicStatus::name)
+                .extracting(TopicSummary::name)
                 .containsExactly("e-failed", "d-unknown", "c-behind", "b-idle", "a-stopped");
-        assertThat(status.topics().get(0).state()).isEqualTo("1 FAILED, 2 MIRRORING");
+        assertThat(Figures.states(status.topics().get(0))).isEqualTo("1 FAILED, 2 MIRRORING");
     }
 
     @Test
@@ -89,7 +91,7 @@ class MirrorStatusTest {
         assertThat(status.failedOver()).isFalse();
         assertThat(status.onlyPushes()).isTrue();
         assertThat(status.verdict().severity()).isEqualTo(Severity.OK);
-        assertThat(status.pushes()).extracting(TopicStatus::records).containsExactly(new Lag(7, 2, 0));
+        assertThat(status.pushes()).extracting(TopicSummary::records).containsExactly(new Lag(7, 2, 0));
     }
 
     @Test
@@ -101,7 +103,7 @@ class MirrorStatusTest {
                 null);
 
         assertThat(status.verdict().severity()).isEqualTo(Severity.ERROR);
-        assertThat(status.pushes()).extracting(TopicStatus::name).containsExactly("b", "a");
+        assertThat(status.pushes()).extracting(TopicSummary::name).containsExactly("b", "a");
         assertThat(status.failures()).extracting(MirrorStatus.Failure::error).containsExactly(error);
         assertThat(status.losses()).isEmpty();
     }

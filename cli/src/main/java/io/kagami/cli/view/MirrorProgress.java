@@ -3,8 +3,10 @@ package io.kagami.cli.view;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
-import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.CopyState;
+import io.kagami.protocol.status.Rank;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,20 +16,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * How far mirrors are, from one description after another and the times they were taken at. Rates are averages over the last few
  * descriptions. Nothing here waits or prints; not thread-safe.
  */
 public final class MirrorProgress {
-
-    /** Follows the name of a pushed topic, because FAILED and PAUSED do not tell the direction. */
-    static final String PUSH_SUFFIX = " (push)";
-
-    private static final String FAILED = "FAILED";
-    private static final String UNKNOWN = "UNKNOWN";
-    private static final String STOPPED = "STOPPED";
     private static final String NOT_APPLICABLE = "-";
     /** Leaves room for a heading and an indent on a standard terminal. */
     private static final TerminalSize EMBEDDED = new TerminalSize(74, 23);
@@ -42,30 +36,8 @@ public final class MirrorProgress {
 
     private record Sample(long nowMs, Map<String, Long> bytesOfTopic) {}
 
-    /** @param stopped whether all of it is: an ordinary topic now, with nothing to be behind of */
-    private record Line(
-            String key,
-            int partitions,
-            double fraction,
-            long records,
-            long lag,
-            long bytes,
-            String state,
-            boolean stopped,
-            Severity severity) {}
-
-    /** The worst comes first. */
-    private enum Severity {
-        FAILED,
-        STATE_UNKNOWN,
-        LAG_UNKNOWN,
-        LAG_KNOWN,
-        STOPPED
-    }
-
-    private static final Comparator<Line> WORST_FIRST = Comparator.comparing(Line::severity)
-            .thenComparing(Comparator.comparingLong(Line::lag).reversed())
-            .thenComparing(Line::key);
+    /** @param records the offsets to copy, of which {@code fraction} are done */
+    private record Line(String key, TopicSummary topic, double fraction, long records, long bytes) {}
 
     private final boolean unicode;
     private final Deque<Sample> samples = new ArrayDeque<>();
@@ -89,28 +61,21 @@ public final class MirrorProgress {
 
     /** Records behind over all partitions that are not stopped; -1 when one of them is unknown or there are none. */
     public long lag() {
-        return sum(mirrored().stream().map(Line::lag).toList());
+        return TopicSummary.totalRecords(topics.stream().map(Line::topic).toList())
+                .exact();
     }
 
     /** Bytes appended by mirrors since the server started; -1 when unknown. */
     public long bytes() {
         // what is stopped may no longer be counted by anyone
         return sum(topics.stream()
-                .filter(line -> !line.stopped() || line.bytes() >= 0)
+                .filter(line -> !line.topic().isStopped() || line.bytes() >= 0)
                 .map(Line::bytes)
                 .toList());
     }
 
     public int partitions() {
-        return topics.stream().mapToInt(Line::partitions).sum();
-    }
-
-    private int count(String state) {
-        return (int) mirrors.stream()
-                .flatMap(mirror -> Stream.concat(mirror.unpushedTopics().stream(), mirror.pushes().stream()))
-                .flatMap(topic -> topic.partitions().stream())
-                .filter(p -> p.state().equals(state))
-                .count();
+        return topics.stream().mapToInt(line -> line.topic().partitions()).sum();
     }
 
     /** Bytes a second over all topics, or -1 before two descriptions have been seen. */
@@ -142,13 +107,13 @@ public final class MirrorProgress {
         List<TopicTable.Row> rows = topics.subList(0, shown).stream()
                 .map(line -> new TopicTable.Row(
                         line.key(),
-                        line.partitions(),
+                        line.topic().partitions(),
                         line.fraction(),
                         line.records(),
-                        line.lag(),
+                        line.topic().records().exact(),
                         rate(line.key()),
-                        line.state(),
-                        line.stopped()))
+                        state(line.topic()),
+                        line.topic().isStopped()))
                 .toList();
         List<String> text = new ArrayList<>(TopicTable.lines(rows, width, unicode));
         if (shown < topics.size()) {
@@ -163,7 +128,7 @@ public final class MirrorProgress {
 
     private static String omitted(List<Line> lines) {
         long failed = lines.stream()
-                .filter(line -> line.severity() == Severity.FAILED)
+                .filter(line -> line.topic().rank() == Rank.FAILED)
                 .count();
         return "... and " + Numbers.of(lines.size(), "more topic")
                 + (failed == 0 ? "" : ", " + Numbers.count(failed) + " of them FAILED");
@@ -217,7 +182,7 @@ public final class MirrorProgress {
                 Numbers.bytes(bytes()),
                 mirrors.stream().allMatch(mirror -> mirror.pushes().isEmpty()) ? "mirrored" : "copied",
                 stopped ? NOT_APPLICABLE : Numbers.rate(rate()),
-                mention(FAILED) + mention(UNKNOWN) + forwarding());
+                mention(CopyState.FAILED) + mention(CopyState.UNKNOWN) + forwarding());
     }
 
     private String forwarding() {
@@ -233,47 +198,44 @@ public final class MirrorProgress {
                         + (unavailable == 0 ? "" : ", " + unavailable + " UNAVAILABLE");
     }
 
-    private String mention(String state) {
-        int count = count(state);
+    private String mention(CopyState state) {
+        int count = topics.stream()
+                .mapToInt(line -> line.topic().partitionsIn(state))
+                .sum();
         return count == 0 ? "" : ", " + Numbers.of(count, "partition") + " " + state;
     }
 
     private List<Line> mirrored() {
-        return topics.stream().filter(line -> !line.stopped()).toList();
+        return topics.stream().filter(line -> !line.topic().isStopped()).toList();
     }
 
     private List<Line> worstFirst() {
         List<Line> lines = new ArrayList<>();
         for (MirrorDescription mirror : mirrors) {
             String prefix = mirrors.size() > 1 ? mirror.mirror() + "/" : "";
-            mirror.unpushedTopics().forEach(topic -> lines.add(line(prefix + topic.topic(), topic, false)));
-            mirror.pushes().forEach(topic -> lines.add(line(prefix + topic.topic() + PUSH_SUFFIX, topic, true)));
+            TopicSummary.all(mirror).forEach(topic -> lines.add(line(prefix + TopicTable.label(topic), topic)));
         }
-        lines.sort(WORST_FIRST);
+        lines.sort(Comparator.comparing(Line::topic, TopicSummary.WORST_FIRST).thenComparing(Line::key));
         return lines;
     }
 
-    private static Line line(String name, MirrorTopicDescription topic, boolean pushed) {
-        List<MirrorPartitionDescription> partitions = topic.partitions();
-        List<Long> lags = new ArrayList<>();
+    private static Line line(String name, TopicSummary topic) {
+        boolean pushed = topic.role() == TopicSummary.Role.PUSHED;
         List<Long> bytes = new ArrayList<>();
         List<Long> wanted = new ArrayList<>();
         long done = 0;
-        int stopped = 0;
-        for (MirrorPartitionDescription p : partitions) {
-            if (p.state().equals(STOPPED)) {
+        for (MirrorPartitionDescription p : topic.description().partitions()) {
+            if (CopyState.of(p) == CopyState.STOPPED) {
                 long records = p.destinationOffset() < 0
                         ? -1
                         : p.destinationOffset() - Math.max(0, p.destinationStartOffset());
                 wanted.add(records);
                 done += Math.max(0, records);
-                stopped++;
                 if (p.mirroredBytes() >= 0) {
                     bytes.add(p.mirroredBytes());
                 }
                 continue;
             }
-            lags.add(p.lag());
             bytes.add(p.mirroredBytes());
             long start = Math.max(0, pushed ? p.destinationStartOffset() : p.sourceStartOffset());
             long end = pushed ? p.destinationOffset() : p.sourceOffset();
@@ -281,51 +243,19 @@ public final class MirrorProgress {
             done += Math.max(0, (pushed ? p.sourceOffset() : p.destinationOffset()) - start);
         }
         long all = sum(wanted);
-        long lag = sum(lags);
+        long lag = topic.records().exact();
         double fraction = all < 0 || lag < 0 ? -1 : all == 0 ? 1 : Math.min(1, (double) done / all);
         // rounding or a start offset that moves must not claim completion while records are missing
         double honest = lag > 0 ? Math.min(fraction, 0.999) : fraction;
-        boolean allStopped = stopped > 0 && stopped == partitions.size();
-        Map<String, Integer> states = new TreeMap<>();
-        partitions.forEach(p -> states.merge(topic.shownState(p), 1, Integer::sum));
-        return new Line(
-                name,
-                partitions.size(),
-                allStopped ? 1 : honest,
-                all,
-                lag,
-                sum(bytes),
-                state(states, partitions.size()),
-                allStopped,
-                allStopped ? Severity.STOPPED : severity(states, lag));
-    }
-
-    private static Severity severity(Map<String, Integer> states, long lag) {
-        if (states.containsKey(FAILED)) {
-            return Severity.FAILED;
-        }
-        if (states.containsKey(UNKNOWN)) {
-            return Severity.STATE_UNKNOWN;
-        }
-        return lag < 0 ? Severity.LAG_UNKNOWN : Severity.LAG_KNOWN;
+        return new Line(name, topic, topic.isStopped() ? 1 : honest, all, sum(bytes));
     }
 
     /** The worst state, with the share of the partitions that are in it unless all are. */
-    private static String state(Map<String, Integer> states, int partitions) {
-        return states.keySet().stream()
-                .min(Comparator.comparingInt(MirrorProgress::rank))
-                .map(state -> states.size() == 1 ? state : states.get(state) + "/" + partitions + " " + state)
-                .orElse(Numbers.UNKNOWN);
-    }
-
-    static int rank(String state) {
-        return switch (state) {
-            case FAILED -> 0;
-            case UNKNOWN -> 1;
-            case "MIRRORING", "PUSHING" -> 3;
-            case STOPPED -> 4;
-            default -> 2;
-        };
+    private static String state(TopicSummary topic) {
+        Map<String, Integer> states = topic.partitionsByState();
+        return states.size() <= 1
+                ? topic.stateName()
+                : states.get(topic.stateName()) + "/" + topic.partitions() + " " + topic.stateName();
     }
 
     private double rate(String key) {
@@ -344,7 +274,7 @@ public final class MirrorProgress {
     }
 
     /** The sum, or -1 when there is nothing to sum or a part is unknown. */
-    static long sum(List<Long> parts) {
+    private static long sum(List<Long> parts) {
         return parts.isEmpty() || parts.stream().anyMatch(part -> part < 0)
                 ? -1
                 : parts.stream().mapToLong(Long::longValue).sum();

@@ -2,73 +2,33 @@ package io.kagami.cli.view;
 
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
-import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
-import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
-import io.kagami.protocol.status.PushState;
+import io.kagami.protocol.status.Lag;
+import io.kagami.protocol.status.Rank;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
-import java.util.stream.LongStream;
-import java.util.stream.Stream;
 
 /** One mirror at a glance: its state, its topics by state and its worst lag. */
 public final class MirrorSummary {
-    private static final String STOPPED = "STOPPED";
-    private static final String MIRRORING = "MIRRORING";
     private static final int TOPIC_ROWS_MIN = 5;
     private static final int NAME_COLUMNS_MIN = 16;
 
-    /** @param state the worst of its partitions */
-    private record Topic(String name, String state, int partitions, long lag, long lagMs) {}
-
     private final MirrorDescription mirror;
     /** The worst comes first. */
-    private final List<Topic> topics;
+    private final List<TopicSummary> topics;
 
     public MirrorSummary(MirrorDescription mirror) {
         this.mirror = mirror;
-        this.topics = Stream.concat(
-                        mirror.unpushedTopics().stream().map(topic -> topic(topic.topic(), topic)),
-                        mirror.pushes().stream().map(topic -> topic(topic.topic() + MirrorProgress.PUSH_SUFFIX, topic)))
-                .sorted(Comparator.comparingInt((Topic topic) -> MirrorProgress.rank(topic.state()))
-                        .thenComparingLong(topic -> topic.lag() < 0 ? Long.MIN_VALUE : -topic.lag())
-                        .thenComparing(Topic::name))
-                .toList();
-    }
-
-    private static Topic topic(String name, MirrorTopicDescription topic) {
-        List<MirrorPartitionDescription> active = topic.partitions().stream()
-                .filter(partition -> !partition.state().equals(STOPPED))
-                .toList();
-        String state = topic.partitions().stream()
-                .map(topic::shownState)
-                .min(Comparator.comparingInt(MirrorProgress::rank))
-                .orElse("UNKNOWN");
-        return new Topic(
-                name,
-                state,
-                topic.partitions().size(),
-                MirrorProgress.sum(
-                        active.stream().map(MirrorPartitionDescription::lag).toList()),
-                max(active.stream().mapToLong(MirrorPartitionDescription::lagMs)));
-    }
-
-    /** -1 if there is no value, or one is unknown. */
-    private static long max(LongStream values) {
-        LongSummaryStatistics all = values.summaryStatistics();
-        return all.getCount() == 0 || all.getMin() < 0 ? -1 : all.getMax();
-    }
-
-    private Stream<Topic> active() {
-        return topics.stream().filter(topic -> !topic.state().equals(STOPPED));
+        this.topics = TopicSummary.all(mirror);
     }
 
     public MirrorDescription description() {
@@ -76,21 +36,26 @@ public final class MirrorSummary {
     }
 
     public boolean hasFailedOver() {
-        return !topics.isEmpty() && active().findAny().isEmpty();
+        return !topics.isEmpty() && isIdle();
+    }
+
+    private boolean isIdle() {
+        return topics.stream().allMatch(TopicSummary::isStopped);
     }
 
     private String state() {
-        String worst = topics.isEmpty() ? "EMPTY" : topics.get(0).state();
-        if ((worst.equals(MIRRORING) || worst.equals(PushState.PUSHING.name()))
-                && mirror.health() != null
-                && !mirror.health().isConnected()) {
-            return "DISCONNECTED";
+        if (isIdle()) {
+            return topics.isEmpty() ? "EMPTY" : "FAILED_OVER";
         }
-        return hasFailedOver() ? "FAILED_OVER" : worst;
+        TopicSummary worst = Collections.min(
+                topics, Comparator.comparing(topic -> topic.state().rank()));
+        boolean disconnected = mirror.health() != null && !mirror.health().isConnected();
+        return worst.state().rank() == Rank.COPYING && disconnected ? "DISCONNECTED" : worst.stateName();
     }
 
     private Map<String, Long> topicsByState() {
-        return topics.stream().collect(Collectors.groupingBy(Topic::state, LinkedHashMap::new, Collectors.counting()));
+        return topics.stream()
+                .collect(Collectors.groupingBy(TopicSummary::stateName, LinkedHashMap::new, Collectors.counting()));
     }
 
     private String counts() {
@@ -101,14 +66,20 @@ public final class MirrorSummary {
                         .collect(Collectors.joining(", "));
     }
 
-    private String worstLag() {
-        return active().findAny().isEmpty()
-                ? "-"
-                : lag(max(active().mapToLong(Topic::lag)), max(active().mapToLong(Topic::lagMs)));
+    private Lag worstLag() {
+        return topics.stream().map(TopicSummary::records).reduce(Lag.NONE, Lag::max);
     }
 
-    private static String lag(long records, long ms) {
-        return Numbers.count(records) + (records == 0 || ms < 0 ? "" : " (" + Numbers.seconds(ms) + ")");
+    private static String lag(Lag records, Lag millis) {
+        if (records.partitions() == 0) {
+            return "-";
+        }
+        return Numbers.count(records.exact())
+                + (records.exact() == 0 || millis.exact() < 0 ? "" : " (" + Numbers.seconds(millis.exact()) + ")");
+    }
+
+    private Lag longestMillis() {
+        return TopicSummary.longestMillis(topics);
     }
 
     private String source() {
@@ -118,27 +89,29 @@ public final class MirrorSummary {
 
     public static Table table(Collection<MirrorSummary> summaries) {
         Table table = new Table("MIRROR", "STATE", "TOPICS", "WORST-LAG", "SOURCE");
-        summaries.forEach(
-                each -> table.row(each.mirror.mirror(), each.state(), each.counts(), each.worstLag(), each.source()));
+        summaries.forEach(each -> table.row(
+                each.mirror.mirror(),
+                each.state(),
+                each.counts(),
+                lag(each.worstLag(), each.longestMillis()),
+                each.source()));
         return table;
     }
 
     public void addTo(Map<String, Object> json) {
         json.put("state", state());
         json.put("topicsByState", topicsByState());
-        json.put("worstLag", Json.known(max(active().mapToLong(Topic::lag))));
-        json.put("worstLagMs", Json.known(max(active().mapToLong(Topic::lagMs))));
+        json.put("worstLag", Json.known(worstLag().exact()));
+        json.put("worstLagMs", Json.known(longestMillis().exact()));
     }
 
     /** The totals, and as many topics as fit in about this many rows. */
     public List<String> lines(Screen screen, int rows) {
         List<String> lines =
                 new ArrayList<>(screen.fit("Mirror " + mirror.mirror() + " of " + source() + ": " + state()));
-        String total = active().findAny().isEmpty()
-                ? "-"
-                : lag(MirrorProgress.sum(active().map(Topic::lag).toList()), max(active().mapToLong(Topic::lagMs)));
+        String total = lag(TopicSummary.totalRecords(topics), longestMillis());
         lines.addAll(screen.fit("Topics: " + counts() + ". Partitions: "
-                + topics.stream().mapToInt(Topic::partitions).sum() + ". Total lag: " + total));
+                + topics.stream().mapToInt(TopicSummary::partitions).sum() + ". Total lag: " + total));
         lines.add("");
         if (topics.isEmpty()) {
             return lines;
@@ -173,10 +146,10 @@ public final class MirrorSummary {
         topics.stream()
                 .limit(shown)
                 .forEach(topic -> table.row(
-                        TextFit.abbreviate(topic.name(), nameColumns, screen.unicode()),
+                        TextFit.abbreviate(TopicTable.label(topic), nameColumns, screen.unicode()),
                         topic.partitions(),
-                        topic.state(),
-                        topic.state().equals(STOPPED) ? "-" : lag(topic.lag(), topic.lagMs())));
+                        topic.stateName(),
+                        lag(topic.records(), topic.millis())));
         return table.lines();
     }
 

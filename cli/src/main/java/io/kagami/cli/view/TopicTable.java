@@ -1,5 +1,6 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.status.TopicSummary;
 import java.util.List;
 import java.util.stream.IntStream;
 
@@ -33,6 +34,11 @@ final class TopicTable {
             new Layout(0, 5, List.of("RECORDS", "PARTITIONS", "RATE", "PROGRESS")));
 
     private TopicTable() {}
+
+    /** A pushed topic is marked, because FAILED and PAUSED do not tell the direction. */
+    static String label(TopicSummary topic) {
+        return topic.role() == TopicSummary.Role.PUSHED ? topic.name() + " (push)" : topic.name();
+    }
 
     /** Returns the heading and one line per row. */
     static List<String> lines(List<Row> rows, int width, boolean unicode) {

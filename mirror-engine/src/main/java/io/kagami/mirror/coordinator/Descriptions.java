@@ -26,6 +26,7 @@ import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.MirrorHealth.TopicLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -136,6 +137,16 @@ final class Descriptions {
                 withPartitions
                         ? parts.stream().map(part -> partition(part, starts)).toList()
                         : List.of());
+    }
+
+    /** The summary that the views compute from the description of a mirrored topic with these partitions. */
+    TopicSummary summary(LocalTopic topic, List<PartitionStatus> parts) {
+        List<MirrorPartitionDescription> partitions =
+                parts.stream().map(part -> partition(part, StartOffsets.NONE)).toList();
+        return TopicSummary.of(
+                new MirrorTopicDescription(topic.name(), topic.topicId(), null, List.of(), partitions),
+                TopicSummary.Role.MIRRORED,
+                loss(topic, parts));
     }
 
     private FailoverLoss loss(LocalTopic topic, List<PartitionStatus> parts) {

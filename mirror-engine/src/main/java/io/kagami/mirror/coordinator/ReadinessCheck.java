@@ -30,6 +30,7 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,6 +38,7 @@ import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -279,10 +281,9 @@ final class ReadinessCheck {
         Findings states = new Findings();
         Findings lags = new Findings();
         LongSummaryStatistics lagsMs = new LongSummaryStatistics();
-        for (LocalTopic topic : active) {
-            for (MirrorPartition id : mirror.partitionsOf(topic)) {
-                PartitionStatus part = reported.getOrDefault(
-                        new At(id.topic(), id.partition()), PartitionStatus.unknown(id, "no leader has loaded it"));
+        for (LocalTopic topic : worstFirst(reported)) {
+            for (PartitionStatus part : partitions(topic, reported)) {
+                MirrorPartition id = part.id();
                 long lag = part.fetch().lag();
                 long lagMs = FailoverLag.lagMs(
                         lag,
@@ -326,6 +327,21 @@ final class ReadinessCheck {
         findings.addAll(states.as(Severity.ERROR, "STATE"));
         findings.addAll(lags.as(Severity.ERROR, "LAG"));
         return lagsMs.getCount() == 0 || lagsMs.getMin() < 0 ? -1 : lagsMs.getMax();
+    }
+
+    /** A finding names only its first few subjects, so they must be those that describe lists first. */
+    private List<LocalTopic> worstFirst(Map<At, PartitionStatus> reported) {
+        Descriptions descriptions = new Descriptions(mirror, source, receipts);
+        Map<TopicSummary, LocalTopic> ranked = new TreeMap<>(TopicSummary.WORST_FIRST);
+        active.forEach(topic -> ranked.put(descriptions.summary(topic, partitions(topic, reported)), topic));
+        return List.copyOf(ranked.values());
+    }
+
+    private List<PartitionStatus> partitions(LocalTopic topic, Map<At, PartitionStatus> reported) {
+        return mirror.partitionsOf(topic).stream()
+                .map(id -> reported.getOrDefault(
+                        new At(id.topic(), id.partition()), PartitionStatus.unknown(id, "no leader has loaded it")))
+                .toList();
     }
 
     private void checkSync(MirrorSync sync) {

@@ -3,7 +3,6 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.Findings;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
@@ -12,8 +11,10 @@ import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CopyState;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -72,7 +73,8 @@ record Upstream(List<MirrorDescription> mirrors, String failure) {
         LongSummaryStatistics lagsMs = new LongSummaryStatistics();
         lagsMs.accept(0);
         for (MirrorDescription upstream : mirrors) {
-            for (MirrorTopicDescription topic : upstream.topics()) {
+            for (TopicSummary summary : TopicSummary.mirrored(upstream)) {
+                MirrorTopicDescription topic = summary.description();
                 if (!topics.contains(topic.topic()) || Desired.STOPPED.name().equals(topic.desiredState())) {
                     continue;
                 }
@@ -80,7 +82,7 @@ record Upstream(List<MirrorDescription> mirrors, String failure) {
                         topic.partitions().stream().mapToLong(Upstream::lagMs).summaryStatistics();
                 lagsMs.combine(times);
                 boolean behind = times.getMin() < 0 || times.getMax() > maxLagMs;
-                (behind ? errors : warnings).add(notice(behind, upstream.mirror(), topic), topic.topic());
+                (behind ? errors : warnings).add(notice(behind, upstream.mirror(), summary), topic.topic());
                 if (topic.originPath().size() > 1) {
                     warnings.add(
                             StatusCode.UPSTREAM_CHAIN.of(Texts.named(topic.originPath(), Printable::of)),
@@ -108,7 +110,7 @@ record Upstream(List<MirrorDescription> mirrors, String failure) {
     }
 
     private static long lagMs(MirrorPartitionDescription partition) {
-        if (!Phase.MIRRORING.name().equals(partition.state())) {
+        if (CopyState.of(partition) != CopyState.MIRRORING) {
             return -1;
         }
         return partition.lag() == 0 && partition.measuredAgoMs() > IDLE_MS
@@ -116,16 +118,12 @@ record Upstream(List<MirrorDescription> mirrors, String failure) {
                 : partition.lagMs();
     }
 
-    private static Notice notice(boolean behind, String upstream, MirrorTopicDescription topic) {
-        String state = topic.partitions().stream()
-                .map(partition -> String.valueOf(partition.state()))
-                .filter(name -> !name.equals(Phase.MIRRORING.name()))
-                .findFirst()
-                .orElse(Phase.MIRRORING.name());
-        LongSummaryStatistics lags =
-                topic.partitions().stream().mapToLong(Upstream::lag).summaryStatistics();
+    private static Notice notice(boolean behind, String upstream, TopicSummary topic) {
+        LongSummaryStatistics lags = topic.description().partitions().stream()
+                .mapToLong(Upstream::lag)
+                .summaryStatistics();
         return (behind ? StatusCode.UPSTREAM_BEHIND : StatusCode.UPSTREAM_MIRROR)
-                .of(Printable.of(upstream), Printable.of(state))
+                .of(Printable.of(upstream), Printable.of(topic.stateName()))
                 .with("lag", lags.getMin() < 0 || (behind && lags.getSum() == 0) ? null : lags.getSum());
     }
 
