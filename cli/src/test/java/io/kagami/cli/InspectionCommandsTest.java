@@ -50,7 +50,7 @@ class InspectionCommandsTest {
     @ParameterizedTest
     @CsvSource({"WARNING, 0, true", "ERROR, 1, false"})
     void onlyErrorsFailACheckAndTextsStayText(Severity severity, int exitCode, boolean ready) {
-        MirrorFinding finding = new MirrorFinding(severity, "SYNC", null, "group \u001b[2J");
+        MirrorFinding finding = new MirrorFinding(severity, "SYNC", null, "group \u001b[2J", null);
         shell.cluster.answers.put(
                 PrivateApi.CHECK_CLUSTER_MIRROR,
                 new CheckClusterMirrorResponse((short) 0, null, 1, 2, -1, List.of(finding)));

@@ -4,6 +4,7 @@ import io.kagami.protocol.Layout.Inline;
 import io.kagami.protocol.Layout.Nullable;
 import io.kagami.protocol.Layout.Tag;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
@@ -640,14 +641,14 @@ public final class MirrorMessages {
     /**
      * One result of a plan, a check or a verification.
      *
-     * @param kind a stable name for scripts
+     * @param kind the name of a {@link FindingKind}, possibly one of a later release
      * @param topic null if it concerns no single topic
      * @param notice null from a release without status codes
      */
     public record MirrorFinding(
             Severity severity, String kind, @Nullable String topic, String text, @Tag(0) Notice notice) {
-        public MirrorFinding(Severity severity, String kind, String topic, String text) {
-            this(severity, kind, topic, text, null);
+        public boolean is(FindingKind other) {
+            return kind.equals(other.name());
         }
 
         public MirrorFinding(Severity severity, String kind, String topic, Notice notice) {

@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.shard.ShardSize;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Comparator;
@@ -59,7 +60,7 @@ public record CoordinatorLoad(long usedBytes, long neededBytes, long limitBytes,
     Optional<NodeFinding> finding(int node, Map<Integer, CoordinatorLoad> all) {
         if (usedBytes >= limitBytes * ERROR_RATIO) {
             Notice full = StatusCode.COORDINATOR_FULL.of(usedBytes, limitBytes);
-            return Optional.of(NodeFinding.ofNode(Severity.ERROR, Usage.FINDING, full));
+            return Optional.of(NodeFinding.ofNode(Severity.ERROR, FindingKind.CAPACITY, full));
         }
         if (headroomBytes() < 0) {
             return Optional.of(warning(0, null));
@@ -76,6 +77,6 @@ public record CoordinatorLoad(long usedBytes, long neededBytes, long limitBytes,
 
     private NodeFinding warning(long addedBytes, Integer lostNode) {
         Notice notice = StatusCode.COORDINATOR_NEAR_LIMIT.of(neededBytes + addedBytes, limitBytes);
-        return NodeFinding.ofNode(Severity.WARNING, Usage.FINDING, notice.with("lostNode", lostNode));
+        return NodeFinding.ofNode(Severity.WARNING, FindingKind.CAPACITY, notice.with("lostNode", lostNode));
     }
 }

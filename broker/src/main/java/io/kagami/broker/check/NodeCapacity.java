@@ -9,6 +9,7 @@ import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -93,6 +94,6 @@ public final class NodeCapacity {
             return Optional.empty();
         }
         Notice notice = StatusCode.SHARDS_NOT_LOADED.of().with(Notice.SUBJECTS, Texts.some(names));
-        return Optional.of(NodeFinding.ofNode(Severity.WARNING, Usage.FINDING, notice));
+        return Optional.of(NodeFinding.ofNode(Severity.WARNING, FindingKind.CAPACITY, notice));
     }
 }

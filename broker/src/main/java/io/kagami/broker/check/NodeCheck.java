@@ -11,6 +11,7 @@ import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ public final class NodeCheck {
     /** Also for a node of an earlier release, which refuses the call. */
     static Report unchecked(Throwable failure) {
         Notice notice = StatusCode.NODE_UNCHECKED.of(Texts.reason(Causes.of(failure)));
-        return new Report(List.of(NodeFinding.ofNode(Severity.WARNING, "NODE", notice)), null);
+        return new Report(List.of(NodeFinding.ofNode(Severity.WARNING, FindingKind.NODE, notice)), null);
     }
 
     static List<MirrorFinding> merge(List<Response> responses, Predicate<String> relevantTopic) {
@@ -98,7 +99,7 @@ public final class NodeCheck {
         counts.forEach((category, count) -> {
             if (count > LISTED_MAX) {
                 Notice omitted = StatusCode.FINDINGS_OMITTED.of(count - LISTED_MAX);
-                merged.add(new MirrorFinding(category.severity(), category.kind(), null, omitted));
+                merged.add(new MirrorFinding(category.severity(), category.kind(), null, omitted.text(), omitted));
             }
         });
         return merged;
@@ -114,6 +115,6 @@ public final class NodeCheck {
         if (found.partition() >= 0) {
             notice = notice.with(Notice.SUBJECTS, found.topic() + "-" + found.partition());
         }
-        return new MirrorFinding(found.severity(), found.kind(), found.topic(), notice);
+        return new MirrorFinding(found.severity(), found.kind(), found.topic(), notice.text(), notice);
     }
 }

@@ -1,17 +1,18 @@
 package io.kagami.broker.check;
 
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 
 /**
  * What a node reports to a check. The check adds the node and the partition to the notice.
  *
- * @param kind a stable name for scripts
+ * @param kind the name of a {@link FindingKind}, possibly one of a later release
  * @param topic null if it concerns the whole node
  * @param partition -1 if it concerns no single partition
  */
 public record NodeFinding(Severity severity, String kind, String topic, int partition, Notice notice) {
-    public static NodeFinding ofNode(Severity severity, String kind, Notice notice) {
-        return new NodeFinding(severity, kind, null, -1, notice);
+    public static NodeFinding ofNode(Severity severity, FindingKind kind, Notice notice) {
+        return new NodeFinding(severity, kind.name(), null, -1, notice);
     }
 }

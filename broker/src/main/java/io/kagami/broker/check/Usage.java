@@ -1,14 +1,13 @@
 package io.kagami.broker.check;
 
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Locale;
 import java.util.Optional;
 
 /** How much of a limited resource a node uses. */
 public record Usage(Resource resource, long used, long limit) {
-    static final String FINDING = "CAPACITY";
-
     /** The shipped alert has the same threshold. */
     private static final double WARNING_RATIO = 0.8;
 
@@ -41,6 +40,7 @@ public record Usage(Resource resource, long used, long limit) {
     Optional<NodeFinding> finding() {
         return ratio() < WARNING_RATIO
                 ? Optional.empty()
-                : Optional.of(NodeFinding.ofNode(Severity.WARNING, FINDING, resource.code.of(used, limit)));
+                : Optional.of(
+                        NodeFinding.ofNode(Severity.WARNING, FindingKind.CAPACITY, resource.code.of(used, limit)));
     }
 }

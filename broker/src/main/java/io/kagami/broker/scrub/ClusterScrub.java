@@ -16,6 +16,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.NodeScrub.State;
 import io.kagami.protocol.status.Notice;
@@ -132,7 +133,7 @@ public final class ClusterScrub {
     }
 
     private static List<NodeFinding> warning(Notice notice) {
-        return List.of(NodeFinding.ofNode(Severity.WARNING, ScrubStatus.SCRUB, notice));
+        return List.of(NodeFinding.ofNode(Severity.WARNING, FindingKind.SCRUB, notice));
     }
 
     private static NodeScrub absent(int node, State state, Notice why) {

@@ -12,6 +12,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -75,13 +76,13 @@ public final class InternalScrub implements AutoCloseable {
         if (!skipped.isEmpty()) {
             findings.add(NodeFinding.ofNode(
                     Severity.UNKNOWN,
-                    ScrubStatus.SCRUB,
+                    FindingKind.SCRUB,
                     StatusCode.SCRUB_INCOMPLETE.of(skipped.size(), skipped.get(0))));
         }
         if (repaired() > repairedBefore) {
             findings.add(NodeFinding.ofNode(
                     Severity.WARNING,
-                    ScrubStatus.DAMAGE,
+                    FindingKind.DAMAGE,
                     StatusCode.DAMAGE_REPAIRED
                             .of(repaired() - repairedBefore)
                             .with(Notice.SUBJECTS, damaged.isEmpty() ? null : Texts.some(damaged))));

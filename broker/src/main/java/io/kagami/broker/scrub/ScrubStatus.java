@@ -5,6 +5,7 @@ import io.kagami.broker.check.NodeFinding;
 import io.kagami.broker.repair.Repairs;
 import io.kagami.log.DamagedRange;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -30,12 +31,6 @@ public record ScrubStatus(
         String skipReason,
         List<String> unrepairedFiles,
         List<Repairs.Damage> damage) {
-    /** The kind of the findings about damaged data. */
-    public static final String DAMAGE = "DAMAGE";
-
-    /** The kind of the findings about data that was not verified. */
-    static final String SCRUB = "SCRUB";
-
     private static final long OVERDUE_MS_MIN = TimeUnit.DAYS.toMillis(1);
 
     public boolean overdue() {
@@ -51,16 +46,20 @@ public record ScrubStatus(
 
     public List<NodeFinding> findings() {
         List<NodeFinding> findings = new ArrayList<>();
-        unrepairedFiles.forEach(
-                file -> findings.add(NodeFinding.ofNode(Severity.ERROR, DAMAGE, StatusCode.FILE_DAMAGED.of(file))));
+        unrepairedFiles.forEach(file ->
+                findings.add(NodeFinding.ofNode(Severity.ERROR, FindingKind.DAMAGE, StatusCode.FILE_DAMAGED.of(file))));
         unrecorded().forEach(each -> findings.add(finding(each)));
         if (lastPass.skippedLogs() > 0) {
             findings.add(NodeFinding.ofNode(
-                    Severity.WARNING, SCRUB, StatusCode.SCRUB_INCOMPLETE.of(lastPass.skippedLogs(), skipReason)));
+                    Severity.WARNING,
+                    FindingKind.SCRUB,
+                    StatusCode.SCRUB_INCOMPLETE.of(lastPass.skippedLogs(), skipReason)));
         }
         if (overdue()) {
             findings.add(NodeFinding.ofNode(
-                    Severity.WARNING, SCRUB, StatusCode.SCRUB_OVERDUE.of(TimeUnit.MILLISECONDS.toDays(ageMs))));
+                    Severity.WARNING,
+                    FindingKind.SCRUB,
+                    StatusCode.SCRUB_OVERDUE.of(TimeUnit.MILLISECONDS.toDays(ageMs))));
         }
         return findings;
     }
@@ -74,7 +73,7 @@ public record ScrubStatus(
                 : StatusCode.DAMAGE_LOST.of(range.affectedOffset(), lastOffset(range));
         return new NodeFinding(
                 Severity.ERROR,
-                DAMAGE,
+                FindingKind.DAMAGE.name(),
                 damage.topic(),
                 damage.partition(),
                 notice.with("partition", damage.partition()));

@@ -1,13 +1,13 @@
 package io.kagami.broker.status;
 
 import io.kagami.broker.metrics.HttpReply;
-import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.broker.status.MirrorStatus.Failure;
 import io.kagami.broker.status.MirrorStatus.Label;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
@@ -334,7 +334,7 @@ final class StatusHtml {
     private static List<String> findings(List<NodeScrub> scrubs, boolean ofDamage) {
         return scrubs.stream()
                 .flatMap(node -> node.findings().stream())
-                .filter(found -> found.kind().equals(ScrubStatus.DAMAGE) == ofDamage)
+                .filter(found -> found.is(FindingKind.DAMAGE) == ofDamage)
                 .map(MirrorFinding::text)
                 .toList();
     }

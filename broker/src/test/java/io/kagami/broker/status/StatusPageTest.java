@@ -7,7 +7,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.config.StatusPageAccess;
 import io.kagami.broker.metrics.HttpReply;
-import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.ForwardedTopic;
@@ -114,7 +113,7 @@ class StatusPageTest {
 
     @Test
     void showsTheScrubAndTheDamageOfEveryNode() {
-        MirrorFinding damage = new MirrorFinding(MirrorMessages.Severity.ERROR, ScrubStatus.DAMAGE, null, "a <file>");
+        MirrorFinding damage = new MirrorFinding(MirrorMessages.Severity.ERROR, "DAMAGE", null, "a <file>", null);
         scrubs = List.of(new NodeScrub(
                 2,
                 NodeScrub.State.SCANNING,

@@ -2,6 +2,7 @@ package io.kagami.cli.verify;
 
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -35,13 +36,13 @@ final class LedgerFindings {
         List<MirrorFinding> findings = new ArrayList<>();
         gaps.forEach((partition, offset) -> {
             Notice missed = StatusCode.TOMBSTONES_MISSED.of(partition.partition(), offset);
-            findings.add(new MirrorFinding(Severity.UNKNOWN, "LEDGER", partition.topic(), missed));
+            findings.add(FindingKind.LEDGER.of(Severity.UNKNOWN, partition.topic(), missed));
         });
         if (!entriesByKind.isEmpty()) {
             String kinds = entriesByKind.entrySet().stream()
                     .map(kind -> kind.getValue() + " " + kind.getKey())
                     .collect(Collectors.joining(", "));
-            findings.add(new MirrorFinding(Severity.WARNING, "LEDGER", null, StatusCode.LOSSES_RECORDED.of(kinds)));
+            findings.add(FindingKind.LEDGER.of(Severity.WARNING, StatusCode.LOSSES_RECORDED.of(kinds)));
         }
         return findings;
     }

@@ -20,6 +20,7 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.platform.Platform;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -115,8 +116,7 @@ public final class Verification {
         try {
             findings.addAll(readLedger());
         } catch (Refused e) {
-            findings.add(
-                    new MirrorFinding(Severity.UNKNOWN, "LEDGER", null, StatusCode.LOSSES_UNKNOWN.of(e.getMessage())));
+            findings.add(FindingKind.LEDGER.of(Severity.UNKNOWN, StatusCode.LOSSES_UNKNOWN.of(e.getMessage())));
         }
         advancedAtMs = nowMs();
         while (inFlight > 0 || !ready.isEmpty() || !delayed.isEmpty()) {

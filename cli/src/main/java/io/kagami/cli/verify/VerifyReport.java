@@ -7,6 +7,7 @@ import io.kagami.cli.view.Table;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -20,7 +21,6 @@ import java.util.stream.Collectors;
 
 /** The result of a verification, as text and as JSON. */
 public final class VerifyReport {
-    private static final String RECORDS = "RECORDS";
     private static final int NAMED_MAX = 5;
 
     private final VerifyScope scope;
@@ -38,19 +38,18 @@ public final class VerifyReport {
         if (scope.hasOffsets()
                 && isEqual()
                 && partitions.stream().allMatch(partition -> partition.comparedOffsets() == 0)) {
-            findings.add(new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, StatusCode.NO_RECORD_SELECTED.of()));
+            findings.add(FindingKind.NO_MATCH.of(Severity.UNKNOWN, StatusCode.NO_RECORD_SELECTED.of()));
         }
         for (int number : new TreeSet<>(scope.partitions())) {
             if (partitions.stream().noneMatch(partition -> partition.range().partition() == number)) {
-                findings.add(
-                        new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, StatusCode.NO_SUCH_PARTITION.of(number)));
+                findings.add(FindingKind.NO_MATCH.of(Severity.UNKNOWN, StatusCode.NO_SUCH_PARTITION.of(number)));
             }
         }
-        note("LAG", PartitionProgress::unmirroredOffsets, StatusCode.OFFSETS_NOT_MIRRORED);
-        note("LOG_START", PartitionProgress::offsetsBeforeStart, StatusCode.OFFSETS_BELOW_START);
-        note("LOG_START", PartitionProgress::deletedOffsets, StatusCode.OFFSETS_DELETED);
-        note("COMPACTION", PartitionProgress::undecidedRecords, StatusCode.RECORDS_UNDECIDED);
-        note("COMPACTION", PartitionProgress::compactedBatches, StatusCode.BATCHES_COMPACTED);
+        note(FindingKind.LAG, PartitionProgress::unmirroredOffsets, StatusCode.OFFSETS_NOT_MIRRORED);
+        note(FindingKind.LOG_START, PartitionProgress::offsetsBeforeStart, StatusCode.OFFSETS_BELOW_START);
+        note(FindingKind.LOG_START, PartitionProgress::deletedOffsets, StatusCode.OFFSETS_DELETED);
+        note(FindingKind.COMPACTION, PartitionProgress::undecidedRecords, StatusCode.RECORDS_UNDECIDED);
+        note(FindingKind.COMPACTION, PartitionProgress::compactedBatches, StatusCode.BATCHES_COMPACTED);
     }
 
     private static MirrorFinding finding(PartitionProgress partition, ReplicaFinding found) {
@@ -58,10 +57,10 @@ public final class VerifyReport {
                 .of(partition.range().partition(), found.offset(), found.text())
                 .with("broker", Json.known(found.broker()));
         Severity severity = found.differs() ? Severity.ERROR : Severity.UNKNOWN;
-        return new MirrorFinding(severity, RECORDS, partition.range().topic(), notice);
+        return FindingKind.RECORDS.of(severity, partition.range().topic(), notice);
     }
 
-    private void note(String kind, ToLongFunction<PartitionProgress> count, StatusCode code) {
+    private void note(FindingKind kind, ToLongFunction<PartitionProgress> count, StatusCode code) {
         List<String> names = partitions.stream()
                 .filter(partition -> count.applyAsLong(partition) > 0)
                 .map(PartitionProgress::name)
@@ -70,7 +69,7 @@ public final class VerifyReport {
             String named = String.join(", ", names.subList(0, Math.min(NAMED_MAX, names.size())))
                     + (names.size() > NAMED_MAX ? " and " + (names.size() - NAMED_MAX) + " more" : "");
             Notice notice = code.of(partitions.stream().mapToLong(count).sum());
-            findings.add(new MirrorFinding(Severity.WARNING, kind, null, notice.with(Notice.SUBJECTS, named)));
+            findings.add(kind.of(Severity.WARNING, notice.with(Notice.SUBJECTS, named)));
         }
     }
 

@@ -28,6 +28,7 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
@@ -170,7 +171,7 @@ final class ReadinessCheck {
 
     private void countLosses(Runnable then) {
         mirror.whenDone(mirror.ledger().refreshCount(mirror.name()), counted -> then.run(), failure -> {
-            add(Severity.WARNING, "LEDGER", StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+            add(Severity.WARNING, FindingKind.LEDGER, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
             then.run();
         });
     }
@@ -182,12 +183,11 @@ final class ReadinessCheck {
         sourceRead = true;
         select(); // Discovery may have started a topic in the meantime.
         if (sourceProblem != null) {
-            add(Severity.ERROR, "SOURCE", sourceProblem);
+            add(Severity.ERROR, FindingKind.SOURCE, sourceProblem);
         }
         discovery
                 .unmirrored(selected, sourceTopics)
-                .forEach((topic, reason) ->
-                        findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic, reason)));
+                .forEach((topic, reason) -> findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic, reason)));
         readDefects(() -> syncs.compareGroups(
                 () -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses)))));
     }
@@ -201,7 +201,7 @@ final class ReadinessCheck {
                     then.run();
                 },
                 failure -> {
-                    add(Severity.ERROR, "RECORDS", StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                    add(Severity.ERROR, FindingKind.RECORDS, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
                     then.run();
                 });
     }
@@ -210,9 +210,8 @@ final class ReadinessCheck {
     private void checkIdentities(StatusSnapshot statuses) {
         Stream.concat(active.stream(), stopped().stream().filter(topic -> !mirror.hasPushed(topic.name())))
                 .filter(topic -> sourceTopics.contains(topic.name()) && !source.same(SourceKey.of(topic, 0)))
-                .forEach(topic -> findings.add(new MirrorFinding(
+                .forEach(topic -> findings.add(FindingKind.NOT_MIRRORED.of(
                         Severity.ERROR,
-                        "NOT_MIRRORED",
                         topic.name(),
                         StatusCode.TOPIC_RECREATED.of(source.topicId(topic.name()), topic.sourceTopicId()))));
         Findings deleted = new Findings();
@@ -229,41 +228,44 @@ final class ReadinessCheck {
                 remaining.add(topic);
             }
         }
-        findings.addAll(deleted.as(Severity.WARNING, "DELETED"));
+        findings.addAll(deleted.as(Severity.WARNING, FindingKind.DELETED));
         active = remaining;
     }
 
     private CheckClusterMirrorResponse result(StatusSnapshot statuses) {
         checkIdentities(statuses);
-        selection.refused().forEach(result -> findings.add(Findings.refused(Severity.ERROR, "NO_MATCH", result)));
+        selection
+                .refused()
+                .forEach(result -> findings.add(Findings.refused(Severity.ERROR, FindingKind.NO_MATCH, result)));
         if (active.isEmpty() && selection.refused().isEmpty()) {
-            add(Severity.ERROR, "NO_MATCH", StatusCode.NO_ACTIVE_TOPIC.of());
+            add(Severity.ERROR, FindingKind.NO_MATCH, StatusCode.NO_ACTIVE_TOPIC.of());
         }
-        Pushes.failure(selection.pushed()).ifPresent(cause -> add(Severity.ERROR, "PUSH", cause));
+        Pushes.failure(selection.pushed()).ifPresent(cause -> add(Severity.ERROR, FindingKind.PUSH, cause));
         if (!selection.pushed().isEmpty()) {
             add(
                     Severity.WARNING,
-                    "PUSH",
+                    FindingKind.PUSH,
                     StatusCode.TOPIC_PUSHED
                             .of(mirror.name())
                             .with(Notice.SUBJECTS, Texts.named(selection.pushed(), PushedTopic::name)));
         }
         findings.addAll(StoppedTopics.findings(stopped(), receipts, growths));
-        statuses.notes().forEach(note -> add(Severity.WARNING, "SOURCE", note));
+        statuses.notes().forEach(note -> add(Severity.WARNING, FindingKind.SOURCE, note));
         long lagMs = checkPartitions(statuses);
         Upstream.Verdict chain = upstream.judge(Set.copyOf(names()), Math.max(0, maxLagMs - Math.max(0, lagMs)));
         findings.addAll(chain.findings());
-        syncs.problems(names()).forEach(problem -> add(Severity.ERROR, "SYNC", StatusCode.SYNC_FAILED.of(problem)));
+        syncs.problems(names())
+                .forEach(problem -> add(Severity.ERROR, FindingKind.SYNC, StatusCode.SYNC_FAILED.of(problem)));
         syncs.report().forEach(this::checkSync);
         if (!withoutOffsets().isEmpty() && syncs.problems(names()).isEmpty()) {
             add(
                     Severity.ERROR,
-                    "SYNC",
+                    FindingKind.SYNC,
                     StatusCode.OFFSETS_NOT_SYNCED.of().with(Notice.SUBJECTS, Texts.some(withoutOffsets())));
         }
         mirror.ledger().countAll(mirror.name()).forEach((kind, entries) -> {
             Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());
-            add(Severity.WARNING, "LEDGER", losses);
+            add(Severity.WARNING, FindingKind.LEDGER, losses);
         });
         return new CheckClusterMirrorResponse(
                 (short) 0,
@@ -316,16 +318,15 @@ final class ReadinessCheck {
                 states.add(refusal, topic.name());
             }
             defects.findings(topic.name(), statuses)
-                    .forEach(
-                            notice -> findings.add(new MirrorFinding(Severity.ERROR, "RECORDS", topic.name(), notice)));
+                    .forEach(notice -> findings.add(FindingKind.RECORDS.of(Severity.ERROR, topic.name(), notice)));
             int onSource = source.partitions(topic.name());
             if (onSource > topic.partitions()) {
                 Notice counts = StatusCode.PARTITION_COUNT.of(onSource, topic.partitions());
-                findings.add(new MirrorFinding(Severity.ERROR, "NOT_MIRRORED", topic.name(), counts));
+                findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic.name(), counts));
             }
         }
-        findings.addAll(states.as(Severity.ERROR, "STATE"));
-        findings.addAll(lags.as(Severity.ERROR, "LAG"));
+        findings.addAll(states.as(Severity.ERROR, FindingKind.STATE));
+        findings.addAll(lags.as(Severity.ERROR, FindingKind.LAG));
         return lagsMs.getCount() == 0 || lagsMs.getMin() < 0 ? -1 : lagsMs.getMax();
     }
 
@@ -346,12 +347,14 @@ final class ReadinessCheck {
 
     private void checkSync(MirrorSync sync) {
         if (sync.errorMessage() == null && sync.lastSuccessAgoMs() < 0) {
-            add(Severity.ERROR, "SYNC", StatusCode.SYNC_PENDING.of(sync.name()));
+            add(Severity.ERROR, FindingKind.SYNC, StatusCode.SYNC_PENDING.of(sync.name()));
         }
-        sync.details().differences().forEach(notice -> add(Severity.WARNING, "SYNC", notice.with("sync", sync.name())));
+        sync.details()
+                .differences()
+                .forEach(notice -> add(Severity.WARNING, FindingKind.SYNC, notice.with("sync", sync.name())));
     }
 
-    private void add(Severity severity, String kind, Notice notice) {
-        findings.add(new MirrorFinding(severity, kind, null, notice));
+    private void add(Severity severity, FindingKind kind, Notice notice) {
+        findings.add(kind.of(severity, notice));
     }
 }

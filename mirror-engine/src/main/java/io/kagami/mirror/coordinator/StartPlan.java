@@ -27,6 +27,7 @@ import io.kagami.protocol.MirrorMessages.PlannedTopic;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -110,7 +111,7 @@ public final class StartPlan {
     public static PlanClusterMirrorResponse unreachable(MirrorConfig config, Throwable failure) {
         Notice cause =
                 StatusCode.SOURCE_UNUSABLE.of(String.join(",", config.bootstrapServers()), Texts.reason(failure));
-        MirrorFinding finding = new MirrorFinding(Severity.ERROR, "SOURCE", null, cause);
+        MirrorFinding finding = FindingKind.SOURCE.of(Severity.ERROR, cause);
         return new PlanClusterMirrorResponse(
                 (short) 0, null, null, 0, 0, config.startPosition().toString(), List.of(), List.of(finding));
     }
@@ -142,7 +143,11 @@ public final class StartPlan {
             } else if (discovered
                     && topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()
                     && !words.contains(name)) {
-                add(Severity.ERROR, "MISSING_ACL", name, StatusCode.TOPIC_DENIED.of("READ and DESCRIBE_CONFIGS"));
+                add(
+                        Severity.ERROR,
+                        FindingKind.MISSING_ACL,
+                        name,
+                        StatusCode.TOPIC_DENIED.of("READ and DESCRIBE_CONFIGS"));
             } else if (topic.errorCode() == 0 && !names.contains(name)) {
                 exclusion(topic).ifPresent(rule -> put(name, EXCLUDED, rule));
             }
@@ -205,9 +210,9 @@ public final class StartPlan {
         if (refused) {
             refused(result);
         } else if (local.isPresent() && !active) {
-            add(Severity.WARNING, "EXISTING_TOPIC", name, StatusCode.TOPIC_PREVIEW.of(result.errorMessage()));
+            add(Severity.WARNING, FindingKind.EXISTING_TOPIC, name, StatusCode.TOPIC_PREVIEW.of(result.errorMessage()));
         } else if (local.isEmpty() && !mirror.config().startPosition().isEarliest()) {
-            add(Severity.WARNING, "START_POSITION", name, StatusCode.TOPIC_PREVIEW.of(result.errorMessage()));
+            add(Severity.WARNING, FindingKind.START_POSITION, name, StatusCode.TOPIC_PREVIEW.of(result.errorMessage()));
         }
     }
 
@@ -216,11 +221,11 @@ public final class StartPlan {
         boolean clash = error == Errors.INCONSISTENT_TOPIC_ID
                 || error == Errors.INVALID_TOPIC_EXCEPTION
                 || result.errorCode() == MirrorError.TOPIC_ALREADY_IN_CLUSTER_MIRROR.code();
-        String kind =
+        FindingKind kind =
                 switch (error) {
-                    case TOPIC_AUTHORIZATION_FAILED -> "MISSING_ACL";
-                    case UNKNOWN_TOPIC_OR_PARTITION -> "NO_MATCH";
-                    default -> clash ? "NAME_CLASH" : "REFUSED";
+                    case TOPIC_AUTHORIZATION_FAILED -> FindingKind.MISSING_ACL;
+                    case UNKNOWN_TOPIC_OR_PARTITION -> FindingKind.NO_MATCH;
+                    default -> clash ? FindingKind.NAME_CLASH : FindingKind.REFUSED;
                 };
         findings.add(Findings.refused(Severity.ERROR, kind, result));
     }
@@ -228,20 +233,20 @@ public final class StartPlan {
     private void onInspected(SourceInspection.Result inspected) {
         inspected.unreachable().forEach((id, reason) -> {
             Notice unreachable = StatusCode.BROKER_UNREACHABLE.of(reason).with("broker", id);
-            add(Severity.ERROR, "UNREACHABLE_BROKER", null, unreachable);
+            add(Severity.ERROR, FindingKind.UNREACHABLE_BROKER, null, unreachable);
         });
         for (String topic : inspected.denied().getOrDefault(AclOperation.READ, List.of())) {
-            add(Severity.ERROR, "MISSING_ACL", topic, StatusCode.TOPIC_DENIED.of(AclOperation.READ));
+            add(Severity.ERROR, FindingKind.MISSING_ACL, topic, StatusCode.TOPIC_DENIED.of(AclOperation.READ));
             put(topic, REFUSED, rule(topic).orElse(""));
         }
         if (!inspected.aclsKnown() && mirror.config().isSecured()) {
-            add(Severity.UNKNOWN, "MISSING_ACL", null, StatusCode.READ_NOT_CHECKED.of());
+            add(Severity.UNKNOWN, FindingKind.MISSING_ACL, null, StatusCode.READ_NOT_CHECKED.of());
         }
-        inspected.warnings().forEach(warning -> add(Severity.WARNING, "FILTER", null, warning));
-        inspected.unsupportedGroups().forEach(groups -> add(Severity.WARNING, "GROUPS", null, groups));
+        inspected.warnings().forEach(warning -> add(Severity.WARNING, FindingKind.FILTER, null, warning));
+        inspected.unsupportedGroups().forEach(groups -> add(Severity.WARNING, FindingKind.GROUPS, null, groups));
         List<String> started = withAction(CREATE, ADOPT, MIRRORED);
         if (started.isEmpty() && findings.stream().noneMatch(finding -> finding.severity() == Severity.ERROR)) {
-            add(Severity.ERROR, "NO_MATCH", null, StatusCode.NOTHING_TO_MIRROR.of());
+            add(Severity.ERROR, FindingKind.NO_MATCH, null, StatusCode.NOTHING_TO_MIRROR.of());
         }
         compareConfigs(started);
         checkReplicas(started);
@@ -264,9 +269,9 @@ public final class StartPlan {
         for (String topic : started) {
             EffectiveConfigs wanted = configs.last(topic).orElse(null);
             if (configs.isDenied(topic)) {
-                add(Severity.WARNING, "MISSING_ACL", topic, StatusCode.CONFIGS_WOULD_NOT_SYNC.of());
+                add(Severity.WARNING, FindingKind.MISSING_ACL, topic, StatusCode.CONFIGS_WOULD_NOT_SYNC.of());
             } else if (wanted == null) {
-                add(Severity.UNKNOWN, "CONFIG", topic, StatusCode.CONFIGS_NOT_RETURNED.of());
+                add(Severity.UNKNOWN, FindingKind.CONFIG, topic, StatusCode.CONFIGS_NOT_RETURNED.of());
             } else {
                 boolean accepted = acceptsAll || mirror.cluster().topic(topic).isEmpty();
                 mirror.destinationConfigs(mirror.cluster().configs(topic))
@@ -275,7 +280,7 @@ public final class StartPlan {
                         .forEach(notice -> differences.add(notice, topic));
             }
         }
-        findings.addAll(differences.as(Severity.WARNING, "CONFIG"));
+        findings.addAll(differences.as(Severity.WARNING, FindingKind.CONFIG));
     }
 
     private void checkReplicas(List<String> started) {
@@ -288,7 +293,7 @@ public final class StartPlan {
                 withoutSpare.add(StatusCode.NO_SPARE_REPLICA.of(), topic);
             }
         }
-        findings.addAll(withoutSpare.as(Severity.WARNING, "REPLICAS"));
+        findings.addAll(withoutSpare.as(Severity.WARNING, FindingKind.REPLICAS));
     }
 
     private void checkAclSync(List<String> started, Runnable then) {
@@ -300,10 +305,10 @@ public final class StartPlan {
 
     private void respond(SourceSizes.Sizes sizes) {
         if (sizes.problem() != null) {
-            add(Severity.UNKNOWN, "DISK", null, StatusCode.SIZE_UNKNOWN.of(sizes.problem()));
+            add(Severity.UNKNOWN, FindingKind.DISK, null, StatusCode.SIZE_UNKNOWN.of(sizes.problem()));
         }
         if (!sizes.estimated().isEmpty()) {
-            add(Severity.WARNING, "DISK", null, StatusCode.SIZE_ESTIMATED.of(Texts.some(sizes.estimated())));
+            add(Severity.WARNING, FindingKind.DISK, null, StatusCode.SIZE_ESTIMATED.of(Texts.some(sizes.estimated())));
         }
         List<PlannedTopic> sized = topics.values().stream()
                 .map(topic -> new PlannedTopic(
@@ -338,7 +343,7 @@ public final class StartPlan {
                         topic, action, metadata.topics().get(topic).partitions().size(), -1, detail));
     }
 
-    private void add(Severity severity, String kind, String topic, Notice notice) {
-        findings.add(new MirrorFinding(severity, kind, topic, notice));
+    private void add(Severity severity, FindingKind kind, String topic, Notice notice) {
+        findings.add(kind.of(severity, topic, notice));
     }
 }

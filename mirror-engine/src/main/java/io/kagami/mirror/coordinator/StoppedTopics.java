@@ -8,6 +8,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.Findings;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,8 +43,8 @@ final class StoppedTopics {
                 warnings.add(StatusCode.TOPICS_STOPPED.of(), topic.name());
             }
         }
-        List<MirrorFinding> findings = new ArrayList<>(errors.as(Severity.ERROR, "STOPPED"));
-        findings.addAll(warnings.as(Severity.WARNING, "STOPPED"));
+        List<MirrorFinding> findings = new ArrayList<>(errors.as(Severity.ERROR, FindingKind.STOPPED));
+        findings.addAll(warnings.as(Severity.WARNING, FindingKind.STOPPED));
         return findings;
     }
 

@@ -22,6 +22,7 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyRange;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -66,11 +67,13 @@ final class TopicVerification {
     }
 
     void begin() {
-        selection.refused().forEach(result -> findings.add(Findings.refused(Severity.UNKNOWN, "NO_MATCH", result)));
+        selection
+                .refused()
+                .forEach(result -> findings.add(Findings.refused(Severity.UNKNOWN, FindingKind.NO_MATCH, result)));
         if (selection.topics().isEmpty()
                 && selection.refused().isEmpty()
                 && selection.pushed().isEmpty()) {
-            findings.add(new MirrorFinding(Severity.UNKNOWN, "NO_MATCH", null, StatusCode.NO_TOPIC_SELECTED.of()));
+            findings.add(FindingKind.NO_MATCH.of(Severity.UNKNOWN, StatusCode.NO_TOPIC_SELECTED.of()));
         }
         List<LocalTopic> stopped = selection.topics().stream()
                 .filter(topic -> topic.desired() == Desired.STOPPED)
@@ -113,14 +116,14 @@ final class TopicVerification {
             if (onSource == null || onSource.errorCode() != 0) {
                 Errors error =
                         onSource == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(onSource.errorCode());
-                findings.add(new MirrorFinding(
-                        Severity.UNKNOWN, "RECORDS", topic.name(), StatusCode.TOPIC_NOT_SERVED.of(error.name())));
+                findings.add(FindingKind.RECORDS.of(
+                        Severity.UNKNOWN, topic.name(), StatusCode.TOPIC_NOT_SERVED.of(error.name())));
                 continue;
             }
             if (topic.desired() != Desired.STOPPED && onSource.partitions().size() != topic.partitions()) {
                 Notice counts =
                         StatusCode.PARTITION_COUNT.of(onSource.partitions().size(), topic.partitions());
-                findings.add(new MirrorFinding(Severity.ERROR, "PARTITIONS", topic.name(), counts));
+                findings.add(FindingKind.PARTITIONS.of(Severity.ERROR, topic.name(), counts));
             }
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
                 PartitionStatus part = reported.getOrDefault(
@@ -128,10 +131,10 @@ final class TopicVerification {
                 addRange(topic, part, ends.get(SourceKey.of(topic, id.partition())));
             }
         }
-        findings.addAll(unknown.as(Severity.UNKNOWN, "RECORDS"));
+        findings.addAll(unknown.as(Severity.UNKNOWN, FindingKind.RECORDS));
         if (!stopped.isEmpty()) {
             Notice failedOver = StatusCode.FAILED_OVER.of().with(Notice.SUBJECTS, Texts.some(stopped));
-            findings.add(new MirrorFinding(Severity.WARNING, "FAILED_OVER", null, failedOver));
+            findings.add(FindingKind.FAILED_OVER.of(Severity.WARNING, failedOver));
         }
         if (active.isEmpty()) {
             respond();

@@ -12,6 +12,7 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CopyState;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
@@ -32,7 +33,6 @@ import java.util.function.Consumer;
 record Upstream(List<MirrorDescription> mirrors, String failure) {
     static final Upstream NONE = new Upstream(List.of(), null);
 
-    private static final String KIND = "UPSTREAM";
     private static final long TIMEOUT_MS = 5_000;
     /** How old the measurement of an idle partition normally gets. */
     private static final long IDLE_MS = 2_000;
@@ -90,12 +90,12 @@ record Upstream(List<MirrorDescription> mirrors, String failure) {
                 }
             }
         }
-        List<MirrorFinding> findings = new ArrayList<>(errors.as(Severity.ERROR, KIND));
-        findings.addAll(warnings.as(Severity.WARNING, KIND));
+        List<MirrorFinding> findings = new ArrayList<>(errors.as(Severity.ERROR, FindingKind.UPSTREAM));
+        findings.addAll(warnings.as(Severity.WARNING, FindingKind.UPSTREAM));
         if (!topics.isEmpty()) {
             problem().ifPresent(reason -> {
                 lagsMs.accept(-1);
-                findings.add(new MirrorFinding(Severity.ERROR, KIND, null, StatusCode.UPSTREAM_UNKNOWN.of(reason)));
+                findings.add(FindingKind.UPSTREAM.of(Severity.ERROR, StatusCode.UPSTREAM_UNKNOWN.of(reason)));
             });
         }
         return new Verdict(lagsMs.getMin() < 0 ? -1 : lagsMs.getMax(), findings);

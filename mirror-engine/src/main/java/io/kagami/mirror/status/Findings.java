@@ -5,6 +5,7 @@ import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -27,16 +28,15 @@ public final class Findings {
                 .toList();
     }
 
-    public List<MirrorFinding> as(Severity severity, String kind) {
+    public List<MirrorFinding> as(Severity severity, FindingKind kind) {
         return notices(Notice.SUBJECTS).stream()
-                .map(notice -> new MirrorFinding(severity, kind, null, notice))
+                .map(notice -> kind.of(severity, notice))
                 .toList();
     }
 
     /** For a name or pattern that a command refuses. */
-    public static MirrorFinding refused(Severity severity, String kind, TopicResult result) {
+    public static MirrorFinding refused(Severity severity, FindingKind kind, TopicResult result) {
         Notice notice = StatusCode.TOPIC_REFUSED.of(result.errorMessage());
-        return new MirrorFinding(
-                severity, kind, result.topic(), notice.with("error", MirrorError.nameOf(result.errorCode())));
+        return kind.of(severity, result.topic(), notice.with("error", MirrorError.nameOf(result.errorCode())));
     }
 }

@@ -9,6 +9,7 @@ import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -39,11 +40,9 @@ final class FailoverDisks {
                 }
             }
             return blocked.isEmpty()
-                    ? new MirrorFinding(Severity.WARNING, "DISK", null, StatusCode.DISK_FULL.of(description))
-                    : new MirrorFinding(
+                    ? FindingKind.DISK.of(Severity.WARNING, StatusCode.DISK_FULL.of(description))
+                    : FindingKind.DISK.of(
                             Severity.ERROR,
-                            "DISK",
-                            null,
                             StatusCode.REPLICAS_FULL.of(description).with(Notice.SUBJECTS, Texts.some(blocked)));
         });
     }

@@ -12,6 +12,7 @@ import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -84,11 +85,8 @@ final class FailoverReplicas {
             ReplicationPolicy policy = ReplicationPolicy.of(topic.name(), Map.of(), brokers, image.brokerConfigs());
             if (policy.lacksSpare(
                     Math.min(topic.replicationFactor(), brokers.all().size()), brokers)) {
-                findings.add(new MirrorFinding(
-                        Severity.WARNING,
-                        "REPLICAS",
-                        null,
-                        StatusCode.NO_SPARE_INTERNAL_REPLICA.of(topic.name(), topic.config())));
+                findings.add(FindingKind.REPLICAS.of(
+                        Severity.WARNING, StatusCode.NO_SPARE_INTERNAL_REPLICA.of(topic.name(), topic.config())));
             }
         }
         return findings;
@@ -96,8 +94,7 @@ final class FailoverReplicas {
 
     private static void add(List<MirrorFinding> findings, Severity severity, Notice notice, List<String> names) {
         if (!names.isEmpty()) {
-            findings.add(
-                    new MirrorFinding(severity, "REPLICAS", null, notice.with(Notice.SUBJECTS, Texts.some(names))));
+            findings.add(FindingKind.REPLICAS.of(severity, notice.with(Notice.SUBJECTS, Texts.some(names))));
         }
     }
 }

@@ -21,6 +21,7 @@ import io.kagami.protocol.PrivateMessage;
 import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
@@ -37,9 +38,6 @@ import org.apache.kafka.common.protocol.Errors;
  * a response in its place, and goes on waiting.
  */
 public final class HungDiskHandler implements Handler {
-    /** The kind of the finding of a check. */
-    public static final String FINDING = "HUNG_DISK";
-
     private static final long POLL_MS = 1_000;
     /** Longer than a check waits for the source, and shorter than the CLI's request timeout. */
     static final long PATIENCE_MS = 15_000;
@@ -104,8 +102,7 @@ public final class HungDiskHandler implements Handler {
     private Body unfinished(PrivateApi api) {
         String waits = "The command is still waiting on node " + nodeId;
         if (api == PrivateApi.CHECK_CLUSTER_MIRROR) {
-            MirrorFinding finding =
-                    new MirrorFinding(Severity.ERROR, FINDING, null, StatusCode.CHECK_UNFINISHED.of(nodeId));
+            MirrorFinding finding = FindingKind.HUNG_DISK.of(Severity.ERROR, StatusCode.CHECK_UNFINISHED.of(nodeId));
             return new CheckClusterMirrorResponse((short) 0, null, 0, 0, -1, List.of(finding));
         }
         boolean reads = api == PrivateApi.LIST_CLUSTER_MIRRORS || api == PrivateApi.DESCRIBE_CLUSTER_MIRRORS;
@@ -148,7 +145,7 @@ public final class HungDiskHandler implements Handler {
         boolean blocks = hangs.stream().anyMatch(hang -> hang.node() == nodeId || active.test(hang.node()));
         List<MirrorFinding> findings = new ArrayList<>(check.findings());
         Severity severity = blocks ? Severity.ERROR : Severity.WARNING;
-        lines.forEach(line -> findings.add(new MirrorFinding(severity, FINDING, null, StatusCode.DISK_HUNG.of(line))));
+        lines.forEach(line -> findings.add(FindingKind.HUNG_DISK.of(severity, StatusCode.DISK_HUNG.of(line))));
         return check.with(withCause(check.errorCode(), check.errorMessage(), lines), findings);
     }
 

@@ -22,6 +22,7 @@ import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -103,8 +104,8 @@ public final class InspectionHandler {
 
     private static PlanClusterMirrorResponse withWarnings(PlanClusterMirrorResponse plan, List<String> warnings) {
         List<MirrorFinding> findings = new ArrayList<>(plan.findings());
-        warnings.forEach(warning -> findings.add(
-                new MirrorFinding(Severity.WARNING, "MIRROR_CONFIG", null, StatusCode.MIRROR_CONFIG.of(warning))));
+        warnings.forEach(warning ->
+                findings.add(FindingKind.MIRROR_CONFIG.of(Severity.WARNING, StatusCode.MIRROR_CONFIG.of(warning))));
         return new PlanClusterMirrorResponse(
                 plan.errorCode(),
                 plan.errorMessage(),
@@ -130,12 +131,12 @@ public final class InspectionHandler {
                     if (!cluster.quorum().problem().isEmpty()) {
                         Notice problem = StatusCode.QUORUM_UNAVAILABLE.of(
                                 cluster.quorum().problem());
-                        findings.add(new MirrorFinding(Severity.ERROR, "REPLICAS", null, problem));
+                        findings.add(FindingKind.REPLICAS.of(Severity.ERROR, problem));
                     } else {
                         QuorumHealth.of(cluster)
                                 .failoverRisks(cluster.image().brokers())
-                                .forEach(risk -> findings.add(new MirrorFinding(
-                                        Severity.WARNING, "QUORUM", null, StatusCode.QUORUM_AT_RISK.of(risk))));
+                                .forEach(risk -> findings.add(
+                                        FindingKind.QUORUM.of(Severity.WARNING, StatusCode.QUORUM_AT_RISK.of(risk))));
                     }
                     Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;
                     FullDisks disks = fullDisks.get();

@@ -14,6 +14,7 @@ import io.kagami.mirror.ports.LossLedger.Wait;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.time.InstantSource;
@@ -74,11 +75,8 @@ public final class KnownDamage {
     public CompletionStage<List<MirrorFinding>> losses(Predicate<LedgerEntry> which) {
         return ledger.openLosses(Wait.BRIEFLY)
                 .thenApply(losses -> findings(losses.stream().filter(which).toList()))
-                .exceptionally(failure -> List.of(new MirrorFinding(
-                        Severity.WARNING,
-                        "LEDGER",
-                        null,
-                        StatusCode.LEDGER_UNREADABLE.of(Texts.reason(Causes.of(failure))))));
+                .exceptionally(failure -> List.of(FindingKind.LEDGER.of(
+                        Severity.WARNING, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(Causes.of(failure))))));
     }
 
     /** The unacknowledged losses if this broker leads the ledger, so that one node reports each. */
@@ -90,19 +88,15 @@ public final class KnownDamage {
         List<MirrorFinding> findings = new ArrayList<>();
         losses.stream().limit(LISTED_MAX).forEach(loss -> findings.add(finding(loss)));
         if (losses.size() > LISTED_MAX) {
-            findings.add(new MirrorFinding(
-                    Severity.ERROR,
-                    ScrubStatus.DAMAGE,
-                    null,
-                    StatusCode.FINDINGS_OMITTED.of(losses.size() - LISTED_MAX)));
+            findings.add(
+                    FindingKind.DAMAGE.of(Severity.ERROR, StatusCode.FINDINGS_OMITTED.of(losses.size() - LISTED_MAX)));
         }
         return findings;
     }
 
     private static MirrorFinding finding(LedgerEntry loss) {
-        return new MirrorFinding(
+        return FindingKind.DAMAGE.of(
                 Severity.ERROR,
-                ScrubStatus.DAMAGE,
                 loss.topic(),
                 StatusCode.DAMAGE_LOST
                         .of(loss.firstOffset(), loss.lastOffset())
@@ -136,7 +130,7 @@ public final class KnownDamage {
     private CompletionStage<List<MirrorFinding>> onBrokers() {
         return nodes.collect().thenApply(responses -> responses.stream()
                 .flatMap(response -> response.report().findings().stream()
-                        .filter(found -> found.kind().equals(ScrubStatus.DAMAGE) && found.topic() != null)
+                        .filter(found -> found.kind().equals(FindingKind.DAMAGE.name()) && found.topic() != null)
                         .map(found -> NodeCheck.located(response.node(), found)))
                 .toList());
     }

@@ -77,7 +77,7 @@ class HungDiskHandlerTest {
                     .extracting(MirrorFinding::severity, MirrorFinding::kind, MirrorFinding::notice)
                     .containsExactly(tuple(
                             node == 3 ? Severity.WARNING : Severity.ERROR,
-                            HungDiskHandler.FINDING,
+                            "HUNG_DISK",
                             StatusCode.DISK_HUNG.of(hangs.get(0).text())));
         }
     }

@@ -4,11 +4,11 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.partition.Partition;
-import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.world.Invariant;
@@ -38,7 +38,7 @@ class ScrubCommandTest extends PartitionScenarios {
 
     private static List<Notice> damage(List<MirrorFinding> findings) {
         return findings.stream()
-                .filter(found -> found.kind().equals(ScrubStatus.DAMAGE))
+                .filter(found -> found.is(FindingKind.DAMAGE))
                 .map(MirrorFinding::notice)
                 .toList();
     }

@@ -25,6 +25,7 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyRange;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -220,8 +221,8 @@ public final class Pushes {
                     null,
                     ranges,
                     Stream.concat(
-                                    different.as(Severity.ERROR, "PUSH").stream(),
-                                    unknown.as(Severity.UNKNOWN, "RECORDS").stream())
+                                    different.as(Severity.ERROR, FindingKind.PUSH).stream(),
+                                    unknown.as(Severity.UNKNOWN, FindingKind.RECORDS).stream())
                             .toList());
         });
     }
