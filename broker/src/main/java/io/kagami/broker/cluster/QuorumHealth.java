@@ -4,6 +4,8 @@ import io.kagami.broker.core.cluster.BrokerImage;
 import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.Leaderless;
 import io.kagami.broker.core.cluster.Uuids;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.raft.Node;
 import io.kagami.raft.Quorum;
 import java.util.ArrayList;
@@ -79,33 +81,28 @@ public record QuorumHealth(int voters, SortedSet<Integer> replacing, SortedSet<I
 
     /** The cause and the remedy of each condition; empty if every voter can vote. */
     public List<String> troubles() {
+        return conditions().stream().map(Notice::text).toList();
+    }
+
+    private List<Notice> conditions() {
         String margin = failuresTolerated() < 0
-                ? "the metadata quorum lacks a majority: "
-                : failuresTolerated() == 0
-                        ? "the metadata quorum tolerates no further failure: "
-                        : "the metadata quorum is degraded: ";
-        List<String> troubles = new ArrayList<>();
+                ? "lacks a majority"
+                : failuresTolerated() == 0 ? "tolerates no further failure" : "is degraded";
+        List<Notice> conditions = new ArrayList<>();
         if (!replacing.isEmpty()) {
-            troubles.add(margin + Leaderless.nodes(replacing)
-                    + " cannot vote yet with a new metadata directory. A running controller"
-                    + " becomes a voter by itself; stop no other voter until then. If this persists, check that the node"
-                    + " runs with the controller role, and that all voters run this release.");
+            conditions.add(StatusCode.VOTER_REPLACING.of(margin, Leaderless.nodes(replacing)));
         }
         if (!down.isEmpty()) {
-            troubles.add(margin + "there is no response from the voter on " + Leaderless.nodes(down)
-                    + ". If the node is stopped, start it, with an empty metadata directory if its disk is lost."
-                    + " If it runs, check its metadata disk and its controller listener.");
+            conditions.add(StatusCode.VOTER_DOWN.of(margin, Leaderless.nodes(down)));
         }
-        return troubles;
+        return conditions;
     }
 
     /** As {@link #troubles}, and also whether a cluster has too few voters to survive the loss of any one node. */
-    public List<String> failoverRisks(Brokers brokers) {
+    public List<Notice> failoverRisks(Brokers brokers) {
         if (unavailable() == 0 && failuresTolerated() == 0 && brokers.nodes().size() > 1) {
-            return List.of("the metadata quorum has only " + voters + (voters == 1 ? " voter" : " voters")
-                    + ", so the loss of one node can block a failover."
-                    + " Grow it to three with kafka-metadata-quorum.sh add-controller.");
+            return List.of(StatusCode.TOO_FEW_VOTERS.of(voters));
         }
-        return troubles();
+        return conditions();
     }
 }

@@ -3,6 +3,8 @@ package io.kagami.broker.hang;
 import io.kagami.broker.core.cluster.ByteReader;
 import io.kagami.broker.core.cluster.ByteWriter;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -13,14 +15,15 @@ import java.util.List;
  */
 public record DiskHang(int node, String directory, String operation, String file, long ageMs) {
     /** A list of hangs names at most this many. */
-    private static final int NAMED_MAX = 5;
+    public static final int NAMED_MAX = 5;
+
+    public Notice notice() {
+        return StatusCode.DISK_HUNG.of(directory, node, operation, file, ageMs / 1000);
+    }
 
     /** The cause and the remedy. */
     public String text() {
-        return Printable.text("the disk of " + directory + " on node " + node + " hangs: the " + operation + " of "
-                + file
-                + " has not returned for " + ageMs / 1000 + " s. Check the disk, its mount and the kernel log; the node"
-                + " resumes when the call returns. Otherwise kill the node, and repair or replace the disk");
+        return Printable.text(notice().text());
     }
 
     /** One line for each hang, up to a bound. */

@@ -210,10 +210,14 @@ public final class StartPlan {
         if (refused) {
             refused(result);
         } else if (local.isPresent() && !active) {
-            add(Severity.WARNING, FindingKind.EXISTING_TOPIC, name, StatusCode.TOPIC_PREVIEW.of(result.errorMessage()));
+            add(Severity.WARNING, FindingKind.EXISTING_TOPIC, name, preview(result));
         } else if (local.isEmpty() && !mirror.config().startPosition().isEarliest()) {
-            add(Severity.WARNING, FindingKind.START_POSITION, name, StatusCode.TOPIC_PREVIEW.of(result.errorMessage()));
+            add(Severity.WARNING, FindingKind.START_POSITION, name, preview(result));
         }
+    }
+
+    private static Notice preview(TopicResult result) {
+        return StatusCode.TOPIC_PREVIEW.of(result.errorMessage()).causedBy(result.causes());
     }
 
     private void refused(TopicResult result) {

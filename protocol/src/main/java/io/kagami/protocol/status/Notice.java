@@ -2,6 +2,7 @@ package io.kagami.protocol.status;
 
 import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -20,6 +21,8 @@ public record Notice(String code, Map<String, String> values) {
     public static final String SUBJECTS = "subjects";
     /** The optional value that counts the attempts after which a failure became permanent. */
     public static final String ATTEMPTS = "attempts";
+    /** The optional value that holds a more specific code. */
+    public static final String CAUSE = "cause";
 
     private static final int VALUES_MAX = 16;
     private static final int CHARACTERS_MAX = 8_000;
@@ -46,6 +49,11 @@ public record Notice(String code, Map<String, String> values) {
         Map<String, String> changed = new TreeMap<>(values);
         changed.put(name, value == null ? null : value.toString());
         return new Notice(code, changed);
+    }
+
+    /** Adds the code of the first cause, if there is one. Scripts rely on this notice's own code, so the cause does not replace it. */
+    public Notice causedBy(List<Notice> causes) {
+        return causes.isEmpty() ? this : with(CAUSE, causes.get(0).code());
     }
 
     public boolean is(StatusCode other) {

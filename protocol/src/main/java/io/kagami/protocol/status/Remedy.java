@@ -108,6 +108,14 @@ public enum Remedy {
             "If the leader has changed, move the leadership back and recover the topic. Otherwise push it with --recreate"),
     GRANT_WRITE("Add that ACL on the source"),
     REPAIR_OR_STOP("Fix the cause, or use kagami mirrors failover if the source is lost"),
+    AWAIT_VOTER(
+            "A running controller becomes a voter by itself; stop no other voter until then."
+                    + " If this persists, check that the node runs with the controller role, and that all voters run this release"),
+    START_VOTER("If the node is stopped, start it, with an empty metadata directory if its disk is lost."
+            + " If it runs, check its metadata disk and its controller listener"),
+    ADD_VOTERS("Grow it to three with kafka-metadata-quorum.sh add-controller"),
+    CHECK_HUNG_DISK(
+            "Check the disk, its mount and the kernel log; the node resumes when the call returns. Otherwise kill the node, and repair or replace the disk"),
     CHECK_NODE("Check again when the node responds and runs the same release"),
     FREE_COORDINATOR(
             "Raise the heap or coordinator.state.max.bytes, or delete unused groups and add them to groups.exclude"),

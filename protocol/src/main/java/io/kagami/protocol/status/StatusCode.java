@@ -287,6 +287,12 @@ public enum StatusCode {
             Remedy.RECOPY_OR_ACKNOWLEDGE),
     QUORUM_UNAVAILABLE("{reason}"),
     QUORUM_AT_RISK("{reason}"),
+    VOTER_REPLACING(
+            "the metadata quorum {margin}: {nodes} cannot vote yet with a new metadata directory", Remedy.AWAIT_VOTER),
+    VOTER_DOWN("the metadata quorum {margin}: there is no response from the voter on {nodes}", Remedy.START_VOTER),
+    TOO_FEW_VOTERS(
+            "the metadata quorum has too few voters ({count}), so the loss of one node can block a failover",
+            Remedy.ADD_VOTERS),
     NODE_UNCHECKED("its limits and logs were not checked: {reason}", Remedy.CHECK_NODE),
     SHARDS_NOT_LOADED(
             "the coordinator has not loaded these partitions, so their clients wait and their size is unknown"),
@@ -328,7 +334,9 @@ public enum StatusCode {
             "there is no leader, or too few in-sync replicas respond, so a failover would wait",
             Remedy.CHECK_READINESS),
     REPLICAS_FULL("too few replicas have room for records: {disks}"),
-    DISK_HUNG("{disk}"),
+    DISK_HUNG(
+            "the disk of {directory} on node {nodeId} hangs: the {operation} of {file} has not returned for {seconds} s",
+            Remedy.CHECK_HUNG_DISK),
     DAMAGE_PENDING(
             "offsets {firstOffset} to {lastOffset} are damaged and not repaired yet< ({reason})>", Remedy.AWAIT_REPAIR),
     DAMAGE_LOST(
@@ -367,7 +375,7 @@ public enum StatusCode {
             "partition {partition} may have missed tombstones from offset {offset} on, so keys that the source has deleted may still exist",
             Remedy.RECOPY),
     LOSSES_RECORDED("the loss ledger has entries for these partitions ({kinds})", Remedy.READ_LEDGER),
-    LOSSES_UNKNOWN("{reason}"),
+    LOSSES_UNKNOWN("recorded losses were not checked: {reason}"),
 
     // Results of commands
     TOPIC_STOPPED("the topic is stopped"),

@@ -28,6 +28,17 @@ class NoticeTest {
     }
 
     @Test
+    void aSpecificCauseChangesNeitherTheCodeNorTheText() {
+        Notice refused = StatusCode.TOPIC_REFUSED.of("why");
+        Notice caused = refused.causedBy(List.of(StatusCode.EXCLUDED_BY_RULE.of("t.*")));
+
+        assertThat(caused.code()).isEqualTo(refused.code());
+        assertThat(caused.text()).isEqualTo(refused.text());
+        assertThat(caused.values()).containsEntry(Notice.CAUSE, "EXCLUDED_BY_RULE");
+        assertThat(refused.causedBy(List.of())).isEqualTo(refused);
+    }
+
+    @Test
     void aCodeOfALaterReleaseIsShownWithItsValuesAndHasNoRemedy() {
         Notice later = new Notice("LATER", Map.of("offset", "7", "node", "2"));
 

@@ -145,7 +145,14 @@ public final class HungDiskHandler implements Handler {
         boolean blocks = hangs.stream().anyMatch(hang -> hang.node() == nodeId || active.test(hang.node()));
         List<MirrorFinding> findings = new ArrayList<>(check.findings());
         Severity severity = blocks ? Severity.ERROR : Severity.WARNING;
-        lines.forEach(line -> findings.add(FindingKind.HUNG_DISK.of(severity, StatusCode.DISK_HUNG.of(line))));
+        hangs.stream()
+                .limit(DiskHang.NAMED_MAX)
+                .forEach(hang -> findings.add(
+                        FindingKind.HUNG_DISK.of(severity, hang.notice().with("disk", hang.text()))));
+        if (hangs.size() > DiskHang.NAMED_MAX) {
+            findings.add(FindingKind.HUNG_DISK.of(
+                    severity, StatusCode.FINDINGS_OMITTED.of(hangs.size() - DiskHang.NAMED_MAX)));
+        }
         return check.with(withCause(check.errorCode(), check.errorMessage(), lines), findings);
     }
 

@@ -135,8 +135,11 @@ public final class InspectionHandler {
                     } else {
                         QuorumHealth.of(cluster)
                                 .failoverRisks(cluster.image().brokers())
-                                .forEach(risk -> findings.add(
-                                        FindingKind.QUORUM.of(Severity.WARNING, StatusCode.QUORUM_AT_RISK.of(risk))));
+                                .forEach(risk -> findings.add(FindingKind.QUORUM.of(
+                                        Severity.WARNING,
+                                        StatusCode.QUORUM_AT_RISK
+                                                .of(risk.text())
+                                                .causedBy(List.of(risk)))));
                     }
                     Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;
                     FullDisks disks = fullDisks.get();

@@ -78,7 +78,9 @@ class HungDiskHandlerTest {
                     .containsExactly(tuple(
                             node == 3 ? Severity.WARNING : Severity.ERROR,
                             "HUNG_DISK",
-                            StatusCode.DISK_HUNG.of(hangs.get(0).text())));
+                            StatusCode.DISK_HUNG
+                                    .of("/data", node, "fsync", "/data/t-0", 12)
+                                    .with("disk", hangs.get(0).text())));
         }
     }
 
