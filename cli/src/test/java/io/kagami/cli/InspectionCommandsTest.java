@@ -53,7 +53,7 @@ class InspectionCommandsTest {
         MirrorFinding finding = new MirrorFinding(severity, "SYNC", null, "group \u001b[2J", null);
         shell.cluster.answers.put(
                 PrivateApi.CHECK_CLUSTER_MIRROR,
-                new CheckClusterMirrorResponse((short) 0, null, 1, 2, -1, List.of(finding)));
+                new CheckClusterMirrorResponse((short) 0, null, 1, 2, -1, List.of(finding), null));
 
         assertThat(shell.run("mirrors", "--check", "--mirror", "m", "--max-lag", "5"))
                 .isEqualTo(exitCode);

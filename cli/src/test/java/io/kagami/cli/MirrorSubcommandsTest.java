@@ -7,7 +7,6 @@ import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
-import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
@@ -53,8 +52,7 @@ class MirrorSubcommandsTest {
                 Uuid.ZERO_UUID,
                 state,
                 List.of(),
-                List.of(new MirrorPartitionDescription(
-                        0, state, 0, 100, 0, 100 - lag, lag, lag, lag * 100, 0, 0, 0, null)));
+                List.of(Described.partition(0, state, 0, 100, 0, 100 - lag, lag, lag, lag * 100, 0, 0, 0, null)));
     }
 
     private void describe(MirrorDescription... mirrors) {
@@ -68,7 +66,7 @@ class MirrorSubcommandsTest {
                         null,
                         Stream.of(mirrors)
                                 .map(each -> new MirrorListing(
-                                        each.mirror(), each.topics().size(), "id", "k:9092", null))
+                                        each.mirror(), each.topics().size(), "id", "k:9092", null, null))
                                 .toList()));
     }
 

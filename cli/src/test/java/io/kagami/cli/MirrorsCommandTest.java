@@ -116,7 +116,7 @@ class MirrorsCommandTest {
                 Uuid.ZERO_UUID,
                 "MIRRORING",
                 List.of(),
-                List.of(new MirrorPartitionDescription(0, "UNKNOWN", -1, -1, -1, -1, -1, -1, -1, -1, -1, 0, reason)));
+                List.of(Described.partition(0, "UNKNOWN", -1, -1, -1, -1, -1, -1, -1, -1, -1, 0, reason)));
         String status = "connected; the state of orders-0 is unknown: " + reason;
         shell.cluster.answers.put(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
@@ -124,7 +124,7 @@ class MirrorsCommandTest {
                         (short) 0,
                         null,
                         null,
-                        List.of(new MirrorDescription("m", (short) 0, null, null, "k:9092", status, List.of(topic))),
+                        List.of(Described.withoutCodes("m", (short) 0, null, null, "k:9092", status, List.of(topic))),
                         List.of(),
                         List.of()));
 
@@ -357,7 +357,7 @@ class MirrorsCommandTest {
         shell.cluster.answers.put(
                 PrivateApi.LIST_CLUSTER_MIRRORS,
                 new ListClusterMirrorsResponse(
-                        (short) 0, null, List.of(new MirrorListing("m", 1, "x", "k1:9092", null))));
+                        (short) 0, null, List.of(new MirrorListing("m", 1, "x", "k1:9092", null, null))));
         assertThat(shell.run("ledger")).isZero();
         assertThat(shell.err()).contains("No entries", "mirrors receipt").doesNotContain("Nothing was lost");
         assertThat(shell.run("ledger", "--mirror", "m")).isZero();
@@ -411,8 +411,8 @@ class MirrorsCommandTest {
                         (short) 0,
                         null,
                         List.of(
-                                new MirrorListing("a-to-b", 12, "gx7qT1", "k1:9092,k2:9092", null),
-                                new MirrorListing("c", 0, null, "k3:9092", null))));
+                                new MirrorListing("a-to-b", 12, "gx7qT1", "k1:9092,k2:9092", null, null),
+                                new MirrorListing("c", 0, null, "k3:9092", null, null))));
         assertThat(shell.run("mirrors", "--list")).isZero();
         assertThat(shell.out())
                 .isEqualTo(
@@ -450,8 +450,8 @@ class MirrorsCommandTest {
                         (short) 0,
                         null,
                         List.of(
-                                new MirrorListing("a", 1, "x", "k1:9092", null),
-                                new MirrorListing("b", 2, "y", "k2:9092", null))));
+                                new MirrorListing("a", 1, "x", "k1:9092", null, null),
+                                new MirrorListing("b", 2, "y", "k2:9092", null, null))));
         assertThat(shell.run("mirrors", "--list", "--mirror", "b")).isZero();
         assertThat(shell.out()).contains("k2:9092").doesNotContain("k1:9092");
         assertThat(shell.run("mirrors", "--list", "--mirror", "c")).isEqualTo(1);
@@ -596,7 +596,7 @@ class MirrorsCommandTest {
                         (short) 0,
                         null,
                         null,
-                        List.of(new MirrorDescription(
+                        List.of(Described.withoutCodes(
                                 "x", MirrorError.UNKNOWN_CLUSTER_MIRROR.code(), null, null, null, null, List.of())),
                         List.of(),
                         List.of()));
@@ -608,7 +608,7 @@ class MirrorsCommandTest {
     @Test
     void describeShowsAttemptsAndEveryNoteOfABrokerWithoutCodes() {
         MirrorPartitionDescription failing =
-                new MirrorPartitionDescription(0, "FAILED", 0, 9, 0, 5, -1, -1, -1, 7, 0, 3, "the disk is full");
+                Described.partition(0, "FAILED", 0, 9, 0, 5, -1, -1, -1, 7, 0, 3, "the disk is full");
         shell.cluster.answers.put(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
                 new DescribeClusterMirrorsResponse(
@@ -625,10 +625,16 @@ class MirrorsCommandTest {
                                 List.of(new MirrorTopicDescription(
                                         "t", Uuid.ZERO_UUID, "MIRRORING", List.of("id"), List.of(failing))),
                                 List.of(
-                                        new MirrorSync("groups", "FAILED", "no coordinator", -1, List.of("2 groups")),
-                                        new MirrorSync("configs", "CONFIG_HELD", null, 5, List.of("t: retention.ms"))),
+                                        new MirrorSync(
+                                                "groups", "FAILED", "no coordinator", -1, List.of("2 groups"), null),
+                                        new MirrorSync(
+                                                "configs", "CONFIG_HELD", null, 5, List.of("t: retention.ms"), null)),
                                 20,
-                                List.of(new MirrorLoss("RETENTION_GAP", 2), new MirrorLoss("TRUNCATED", 1)))),
+                                List.of(new MirrorLoss("RETENTION_GAP", 2, 0), new MirrorLoss("TRUNCATED", 1, 0)),
+                                null,
+                                null,
+                                List.of(),
+                                List.of())),
                         List.of(),
                         List.of()));
         assertThat(shell.run("mirrors", "--describe", "--failed")).isZero();
@@ -677,7 +683,7 @@ class MirrorsCommandTest {
                         (short) 0,
                         null,
                         null,
-                        List.of(new MirrorDescription(
+                        List.of(Described.withoutCodes(
                                 "a-to-b",
                                 (short) 0,
                                 null,
@@ -690,7 +696,7 @@ class MirrorsCommandTest {
                                         "MIRRORING",
                                         List.of("gx7qT1"),
                                         List.of(
-                                                new MirrorPartitionDescription(
+                                                Described.partition(
                                                         1,
                                                         "FAILED",
                                                         -1,
@@ -704,7 +710,7 @@ class MirrorsCommandTest {
                                                         500,
                                                         -1,
                                                         "the topic was deleted\nat the source"),
-                                                new MirrorPartitionDescription(
+                                                Described.partition(
                                                         0,
                                                         "MIRRORING",
                                                         0,

@@ -23,7 +23,7 @@ class RowsTest {
     }
 
     private static MirrorPartitionDescription partition(int number, String state) {
-        return new MirrorPartitionDescription(number, state, 0, 9, 0, 9, -1, -1, -1, 118_700, 0, 0, null);
+        return Described.partition(number, state, 0, 9, 0, 9, -1, -1, -1, 118_700, 0, 0, null);
     }
 
     @Test
@@ -52,8 +52,8 @@ class RowsTest {
     void everyUnknownLagIsCounted() {
         MirrorDescription mirror = mirror(
                 partition(0, "MIRRORING"),
-                new MirrorPartitionDescription(1, "MIRRORING", 0, 9, 0, 9, -1, -1, -1, 900, 0, 0, null),
-                new MirrorPartitionDescription(2, "UNKNOWN", -1, -1, -1, -1, -1, -1, -1, -1, -1, 0, null));
+                Described.partition(1, "MIRRORING", 0, 9, 0, 9, -1, -1, -1, 900, 0, 0, null),
+                Described.partition(2, "UNKNOWN", -1, -1, -1, -1, -1, -1, -1, -1, -1, 0, null));
         assertThat(MirrorRows.remarks(mirror))
                 .singleElement()
                 .asString()
@@ -64,8 +64,9 @@ class RowsTest {
     void describeShowsWhatTheStartPositionLeftOut() {
         MirrorLeftOut range = new MirrorLeftOut("latest", 2, 7, true);
         MirrorDescription mirror = mirror(
-                new MirrorPartitionDescription(0, "MIRRORING", 2, 9, 7, 9, 0, 0, 0, 1, 0, 0, null, range),
-                new MirrorPartitionDescription(1, "MIRRORING", 0, 9, 0, 9, 0, 0, 0, 1, 0, 0, null));
+                new MirrorPartitionDescription(
+                        0, "MIRRORING", 2, 9, 7, 9, 0, 0, 0, 1, 0, 0, null, range, null, List.of()),
+                Described.partition(1, "MIRRORING", 0, 9, 0, 9, 0, 0, 0, 1, 0, 0, null));
         List<MirrorRows.Row> rows = MirrorRows.rows(List.of(mirror));
         assertThat(lines(MirrorRows.describe(rows))).contains("m t 0 9 9 0 MIRRORING 2-6", "m t 1 9 9 0 MIRRORING -");
         assertThat(MirrorRows.remarks(mirror))

@@ -42,7 +42,7 @@ class ShellInterpreterTest {
         cluster.answers.put(
                 PrivateApi.LIST_CLUSTER_MIRRORS,
                 new ListClusterMirrorsResponse(
-                        (short) 0, null, List.of(new MirrorListing("prod", 1, "id", "k:9092", null))));
+                        (short) 0, null, List.of(new MirrorListing("prod", 1, "id", "k:9092", null, null))));
         cluster.answers.put(
                 PrivateApi.STOP_MIRROR_TOPICS,
                 new MirrorResponse((short) 0, null, List.of(new TopicResult("a", (short) 0, null)), List.of()));

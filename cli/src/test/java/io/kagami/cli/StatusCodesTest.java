@@ -80,7 +80,7 @@ class StatusCodesTest {
     @ParameterizedTest
     @ValueSource(strings = {"connected", "no connection to the source"})
     void theStatusFromABrokerWithoutCodesIsShownWithoutAVerdict(String status) {
-        MirrorDescription mirror = new MirrorDescription("m", (short) 0, null, null, "k:9092", status, List.of());
+        MirrorDescription mirror = Described.withoutCodes("m", (short) 0, null, null, "k:9092", status, List.of());
 
         run("mirrors --create --mirror m --source k:9092", mirror);
         assertThat(shell.err()).isEqualTo("Source: " + status + "\n");

@@ -248,11 +248,7 @@ public final class MirrorMessages {
             @Nullable String sourceClusterId,
             @Nullable String sourceBootstrapServers,
             @Tag(0) String sourceStatus,
-            @Tag(1) MirrorHealth health) {
-        public MirrorListing(String mirror, int topics, String sourceClusterId, String servers, String sourceStatus) {
-            this(mirror, topics, sourceClusterId, servers, sourceStatus, null);
-        }
-    }
+            @Tag(1) MirrorHealth health) {}
 
     /**
      * Reads a piece of the loss ledger.
@@ -455,88 +451,6 @@ public final class MirrorMessages {
             @Tag(1) MirrorHealth health,
             @Tag(2) List<MirrorTopicDescription> pushes,
             @Tag(3) List<ForwardedTopic> forwards) {
-        public MirrorDescription(
-                String mirror,
-                short errorCode,
-                String errorMessage,
-                String sourceClusterId,
-                String sourceBootstrapServers,
-                String sourceStatus,
-                List<MirrorTopicDescription> topics,
-                List<MirrorSync> syncs,
-                int retryAttemptsMax,
-                List<MirrorLoss> losses,
-                SourceCheck check,
-                MirrorHealth health) {
-            this(
-                    mirror,
-                    errorCode,
-                    errorMessage,
-                    sourceClusterId,
-                    sourceBootstrapServers,
-                    sourceStatus,
-                    topics,
-                    syncs,
-                    retryAttemptsMax,
-                    losses,
-                    check,
-                    health,
-                    List.of(),
-                    List.of());
-        }
-
-        public MirrorDescription(
-                String mirror,
-                short errorCode,
-                String errorMessage,
-                String sourceClusterId,
-                String sourceBootstrapServers,
-                String sourceStatus,
-                List<MirrorTopicDescription> topics,
-                List<MirrorSync> syncs,
-                int retryAttemptsMax,
-                List<MirrorLoss> losses,
-                SourceCheck check) {
-            this(
-                    mirror,
-                    errorCode,
-                    errorMessage,
-                    sourceClusterId,
-                    sourceBootstrapServers,
-                    sourceStatus,
-                    topics,
-                    syncs,
-                    retryAttemptsMax,
-                    losses,
-                    check,
-                    null);
-        }
-
-        public MirrorDescription(
-                String mirror,
-                short errorCode,
-                String errorMessage,
-                String sourceClusterId,
-                String sourceBootstrapServers,
-                String sourceStatus,
-                List<MirrorTopicDescription> topics,
-                List<MirrorSync> syncs,
-                int retryAttemptsMax,
-                List<MirrorLoss> losses) {
-            this(
-                    mirror,
-                    errorCode,
-                    errorMessage,
-                    sourceClusterId,
-                    sourceBootstrapServers,
-                    sourceStatus,
-                    topics,
-                    syncs,
-                    retryAttemptsMax,
-                    losses,
-                    null);
-        }
-
         public MirrorDescription withPushes(List<MirrorTopicDescription> others) {
             return new MirrorDescription(
                     mirror,
@@ -594,28 +508,6 @@ public final class MirrorMessages {
                     health,
                     pushes,
                     forwards);
-        }
-
-        /** With no word about what goes on beside the topics. */
-        public MirrorDescription(
-                String mirror,
-                short errorCode,
-                String errorMessage,
-                String sourceClusterId,
-                String sourceBootstrapServers,
-                String sourceStatus,
-                List<MirrorTopicDescription> topics) {
-            this(
-                    mirror,
-                    errorCode,
-                    errorMessage,
-                    sourceClusterId,
-                    sourceBootstrapServers,
-                    sourceStatus,
-                    topics,
-                    List.of(),
-                    0,
-                    List.of());
         }
     }
 
@@ -707,16 +599,6 @@ public final class MirrorMessages {
             List<MirrorFinding> findings,
             @Tag(0) Long offsetsAgeMs)
             implements ResponseBody {
-        public CheckClusterMirrorResponse(
-                short errorCode,
-                String errorMessage,
-                int topics,
-                int partitions,
-                long lagMs,
-                List<MirrorFinding> findings) {
-            this(errorCode, errorMessage, topics, partitions, lagMs, findings, null);
-        }
-
         public CheckClusterMirrorResponse with(String otherMessage, List<MirrorFinding> otherFindings) {
             return new CheckClusterMirrorResponse(
                     errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs);
@@ -814,10 +696,6 @@ public final class MirrorMessages {
 
     /** Number of entries of one kind in the loss ledger. */
     public record MirrorLoss(String kind, long entries, @Tag(0) long acknowledged) {
-        public MirrorLoss(String kind, long entries) {
-            this(kind, entries, 0);
-        }
-
         public long unacknowledged() {
             return Math.max(0, entries - acknowledged);
         }
@@ -844,10 +722,6 @@ public final class MirrorMessages {
 
         /** The name of an entry that is no sync: its notes tell what a drain is waiting for. */
         public static final String DRAIN = "drain";
-
-        public MirrorSync(String name, String state, String errorMessage, long lastSuccessAgoMs, List<String> notes) {
-            this(name, state, errorMessage, lastSuccessAgoMs, notes, null);
-        }
     }
 
     /**
@@ -891,73 +765,7 @@ public final class MirrorMessages {
             @Nullable String errorMessage,
             @Tag(0) @Inline MirrorLeftOut leftOut,
             @Tag(1) Notice error,
-            @Tag(2) List<Notice> notes) {
-        public MirrorPartitionDescription(
-                int partition,
-                String state,
-                long sourceStartOffset,
-                long sourceOffset,
-                long destinationStartOffset,
-                long destinationOffset,
-                long lag,
-                long lagBytes,
-                long lagMs,
-                long measuredAgoMs,
-                long mirroredBytes,
-                int retryAttempt,
-                String errorMessage,
-                MirrorLeftOut leftOut) {
-            this(
-                    partition,
-                    state,
-                    sourceStartOffset,
-                    sourceOffset,
-                    destinationStartOffset,
-                    destinationOffset,
-                    lag,
-                    lagBytes,
-                    lagMs,
-                    measuredAgoMs,
-                    mirroredBytes,
-                    retryAttempt,
-                    errorMessage,
-                    leftOut,
-                    null,
-                    List.of());
-        }
-
-        /** Of a partition that was copied from the earliest offset. */
-        public MirrorPartitionDescription(
-                int partition,
-                String state,
-                long sourceStartOffset,
-                long sourceOffset,
-                long destinationStartOffset,
-                long destinationOffset,
-                long lag,
-                long lagBytes,
-                long lagMs,
-                long measuredAgoMs,
-                long mirroredBytes,
-                int retryAttempt,
-                String errorMessage) {
-            this(
-                    partition,
-                    state,
-                    sourceStartOffset,
-                    sourceOffset,
-                    destinationStartOffset,
-                    destinationOffset,
-                    lag,
-                    lagBytes,
-                    lagMs,
-                    measuredAgoMs,
-                    mirroredBytes,
-                    retryAttempt,
-                    errorMessage,
-                    null);
-        }
-    }
+            @Tag(2) List<Notice> notes) {}
 
     /**
      * The source offsets that a partition lacks because of its topic's start position.

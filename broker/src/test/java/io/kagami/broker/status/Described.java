@@ -39,7 +39,9 @@ final class Described {
                 20,
                 List.of(),
                 null,
-                health);
+                health,
+                List.of(),
+                List.of());
     }
 
     /** @param partitions each as {@code STATE:lag}, separated by spaces */

@@ -28,7 +28,7 @@ class LossSummaryTest {
             described[i] = Described.topic("t" + i, topics[i].state() + ":-1");
             losses.add(new TopicLoss("t" + i, topics[i].loss()));
         }
-        MirrorSync groups = new MirrorSync("groups", "OK", null, 50_000, List.of());
+        MirrorSync groups = new MirrorSync("groups", "OK", null, 50_000, List.of(), null);
         return MirrorStatus.of(
                 Described.mirror(
                         new MirrorHealth(health.source(), health.notes(), List.of(), losses, 70_000L),

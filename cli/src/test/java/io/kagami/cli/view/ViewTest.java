@@ -214,7 +214,7 @@ class ViewTest {
     @Test
     void sourcesWithProblemsComeFirstAndTheirTextIsEscaped() {
         List<MirrorDescription> mirrors = new ArrayList<>(List.of(mirror("a"), mirror("b"), mirror("c"), mirror("d")));
-        mirrors.add(new MirrorDescription("z", (short) 0, null, "id", "k:9092", "no connection\u001b[2J", List.of()));
+        mirrors.add(Described.withoutCodes("z", (short) 0, null, "id", "k:9092", "no connection\u001b[2J", List.of()));
         MirrorProgress progress = new MirrorProgress(true);
         progress.onDescribed(mirrors, 0);
         assertThat(progress.panel(TerminalSize.STANDARD))
@@ -289,12 +289,11 @@ class ViewTest {
 
     private static MirrorPartitionDescription in(String state, long source, long destination, long lag) {
         long bytes = source < 0 ? -1 : 7;
-        return new MirrorPartitionDescription(0, state, 0, source, 0, destination, lag, -1, -1, 1, bytes, 0, null);
+        return Described.partition(0, state, 0, source, 0, destination, lag, -1, -1, 1, bytes, 0, null);
     }
 
     private static MirrorPartitionDescription at(int partition, long source, long destination, long bytes) {
         long lag = source < 0 ? -1 : source - destination;
-        return new MirrorPartitionDescription(
-                partition, "MIRRORING", 0, source, 0, destination, lag, -1, -1, 1, bytes, 0, null);
+        return Described.partition(partition, "MIRRORING", 0, source, 0, destination, lag, -1, -1, 1, bytes, 0, null);
     }
 }

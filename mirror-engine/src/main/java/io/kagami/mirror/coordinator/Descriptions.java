@@ -86,7 +86,9 @@ final class Descriptions {
                 mirror.options().retry().maxAttempts(),
                 mirror.ledger().losses(mirror.name()),
                 null,
-                health);
+                health,
+                List.of(),
+                List.of());
     }
 
     private List<Notice> notes(StatusSnapshot statuses, List<Notice> others) {

@@ -103,7 +103,7 @@ public final class HungDiskHandler implements Handler {
         String waits = "The command is still waiting on node " + nodeId;
         if (api == PrivateApi.CHECK_CLUSTER_MIRROR) {
             MirrorFinding finding = FindingKind.HUNG_DISK.of(Severity.ERROR, StatusCode.CHECK_UNFINISHED.of(nodeId));
-            return new CheckClusterMirrorResponse((short) 0, null, 0, 0, -1, List.of(finding));
+            return new CheckClusterMirrorResponse((short) 0, null, 0, 0, -1, List.of(finding), null);
         }
         boolean reads = api == PrivateApi.LIST_CLUSTER_MIRRORS || api == PrivateApi.DESCRIBE_CLUSTER_MIRRORS;
         return ErrorResponses.ofMirror(
@@ -158,7 +158,7 @@ public final class HungDiskHandler implements Handler {
 
     private static MirrorDescription naming(List<String> lines, MirrorDescription mirror) {
         List<MirrorSync> syncs = new ArrayList<>(mirror.syncs());
-        syncs.add(new MirrorSync(MirrorSync.HUNG_DISKS, "FAILED", String.join("; ", lines), -1, List.of()));
+        syncs.add(new MirrorSync(MirrorSync.HUNG_DISKS, "FAILED", String.join("; ", lines), -1, List.of(), null));
         String errorMessage = withCause(mirror.errorCode(), mirror.errorMessage(), lines);
         return mirror.with(errorMessage, mirror.topics(), syncs, mirror.check());
     }

@@ -386,6 +386,13 @@ public final class MirrorHandler {
                 spec == null ? null : spec.sourceClusterId(),
                 spec == null ? "" : spec.configs().getOrDefault("bootstrap.servers", ""),
                 "",
+                List.of(),
+                List.of(),
+                0,
+                List.of(),
+                null,
+                null,
+                List.of(),
                 List.of());
     }
 

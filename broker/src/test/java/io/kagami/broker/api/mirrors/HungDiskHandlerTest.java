@@ -64,7 +64,7 @@ class HungDiskHandlerTest {
     }
 
     private List<MirrorFinding> check() {
-        Body ready = new CheckClusterMirrorResponse((short) 0, null, 1, 1, 0, List.of());
+        Body ready = new CheckClusterMirrorResponse((short) 0, null, 1, 1, 0, List.of(), null);
         return ((CheckClusterMirrorResponse) call(PrivateApi.CHECK_CLUSTER_MIRROR, topics(), ready)).findings();
     }
 
@@ -87,7 +87,9 @@ class HungDiskHandlerTest {
     @Test
     void aDescriptionNamesTheDisk() {
         hang(2);
-        MirrorDescription mirror = new MirrorDescription("m", (short) 0, null, "source", "", "", List.of());
+        MirrorDescription mirror = new MirrorDescription(
+                "m", (short) 0, null, "source", "", "", List.of(), List.of(), 0, List.of(), null, null, List.of(),
+                List.of());
         DescribeClusterMirrorsResponse response = (DescribeClusterMirrorsResponse) call(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
                 new DescribeClusterMirrorsRequest(List.of()),
