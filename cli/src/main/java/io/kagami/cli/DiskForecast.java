@@ -5,6 +5,7 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
 import java.util.List;
@@ -43,8 +44,7 @@ record DiskForecast(long bytes, int replicationFactor, Map<Integer, Long> freeBy
                         byDisk.values().stream().mapToLong(Long::longValue).sum());
             }
         } catch (Refused e) {
-            findings.add(new MirrorFinding(
-                    Severity.UNKNOWN, "DISK", null, StatusCode.FREE_SPACE_UNKNOWN.of(e.getMessage())));
+            findings.add(FindingKind.DISK.of(Severity.UNKNOWN, StatusCode.FREE_SPACE_UNKNOWN.of(e.getMessage())));
             return Map.of();
         }
         return free;
@@ -67,7 +67,7 @@ record DiskForecast(long bytes, int replicationFactor, Map<Integer, Long> freeBy
                 .filter(broker -> broker.getValue() < bytesPerBroker())
                 .map(broker ->
                         StatusCode.DISK_TOO_SMALL.of(broker.getKey(), Numbers.bytes(broker.getValue()), estimate))
-                .map(notice -> new MirrorFinding(upperBound ? Severity.WARNING : Severity.ERROR, "DISK", null, notice))
+                .map(notice -> FindingKind.DISK.of(upperBound ? Severity.WARNING : Severity.ERROR, notice))
                 .toList();
     }
 

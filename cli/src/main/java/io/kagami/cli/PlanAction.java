@@ -15,6 +15,7 @@ import io.kagami.protocol.MirrorMessages.PlannedTopic;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.FindingKind;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -165,6 +166,7 @@ final class PlanAction extends MirrorAction {
     }
 
     private static boolean risksFailover(List<MirrorFinding> findings) {
-        return findings.stream().map(MirrorFinding::kind).anyMatch(List.of("GROUPS", "REPLICAS")::contains);
+        return findings.stream()
+                .anyMatch(finding -> finding.is(FindingKind.GROUPS) || finding.is(FindingKind.REPLICAS));
     }
 }

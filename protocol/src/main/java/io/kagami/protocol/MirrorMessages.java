@@ -542,10 +542,6 @@ public final class MirrorMessages {
         public boolean is(FindingKind other) {
             return kind.equals(other.name());
         }
-
-        public MirrorFinding(Severity severity, String kind, String topic, Notice notice) {
-            this(severity, kind, topic, notice.text(), notice);
-        }
     }
 
     /**

@@ -18,6 +18,7 @@ import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.NettyClusterClient;
 import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.StatusCode;
 import io.netty.channel.EventLoopGroup;
 import java.io.IOException;
@@ -253,9 +254,8 @@ public final class Demo implements AutoCloseable {
         return sourceEnds.entrySet().stream()
                 .filter(source -> ends.getOrDefault(source.getKey(), 0L) < source.getValue())
                 .sorted(Comparator.comparing(source -> source.getKey().toString()))
-                .map(source -> new MirrorFinding(
+                .map(source -> FindingKind.LAG.of(
                         Severity.ERROR,
-                        "LAG",
                         source.getKey().topic(),
                         StatusCode.OFFSET_NOT_REACHED.of(source.getKey().partition(), source.getValue())))
                 .toList();
@@ -263,11 +263,9 @@ public final class Demo implements AutoCloseable {
 
     /** Only a user's source may have received records since the mirror caught up. */
     private boolean concernsTheCopy(MirrorFinding finding) {
-        return switch (finding.kind()) {
-            case "RECORDS", "PARTITIONS", "NO_MATCH" -> true;
-            case "LAG", "LOG_START" -> plan.source() == null;
-            default -> false;
-        };
+        return Stream.of(FindingKind.RECORDS, FindingKind.PARTITIONS, FindingKind.NO_MATCH)
+                        .anyMatch(finding::is)
+                || (plan.source() == null && (finding.is(FindingKind.LAG) || finding.is(FindingKind.LOG_START)));
     }
 
     private void print(Table table, List<MirrorFinding> problems) {

@@ -12,6 +12,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
@@ -56,12 +57,12 @@ public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<
         }
         Notice notice =
                 denied ? StatusCode.ACLS_WOULD_NOT_SYNC.of() : StatusCode.ACLS_NOT_LISTED.of(Texts.reason(failure));
-        return List.of(new MirrorFinding(denied ? Severity.WARNING : Severity.UNKNOWN, "MISSING_ACL", null, notice));
+        return List.of(FindingKind.MISSING_ACL.of(denied ? Severity.WARNING : Severity.UNKNOWN, notice));
     }
 
     private static List<MirrorFinding> warnings(AccessReport report) {
         return Stream.concat(report.differences().stream(), report.warnings().stream())
-                .map(notice -> new MirrorFinding(Severity.WARNING, "ACLS", null, notice))
+                .map(notice -> FindingKind.ACLS.of(Severity.WARNING, notice))
                 .toList();
     }
 }

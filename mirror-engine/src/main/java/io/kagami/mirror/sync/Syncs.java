@@ -17,6 +17,7 @@ import io.kagami.mirror.status.FinalLog;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
@@ -257,30 +258,39 @@ public final class Syncs {
     private List<MirrorFinding> findings(List<String> topics) {
         List<MirrorFinding> findings = new ArrayList<>();
         problems(topics)
-                .forEach(text -> add(findings, Severity.UNKNOWN, "SYNC", List.of(StatusCode.SYNC_FAILED.of(text))));
+                .forEach(text ->
+                        add(findings, Severity.UNKNOWN, FindingKind.SYNC, List.of(StatusCode.SYNC_FAILED.of(text))));
         List<String> known = topics.stream().filter(configSync::isKnown).toList();
         Map<Boolean, List<Notice>> expected = configSync.differences(known, Integer.MAX_VALUE).stream()
                 .collect(Collectors.partitioningBy(this::isExpected));
-        add(findings, Severity.ERROR, "CONFIG", expected.get(false));
-        add(findings, Severity.WARNING, "CONFIG", expected.get(true));
-        add(findings, Severity.ERROR, "CONFIG", groupConfigs.differences(topics));
-        add(findings, Severity.UNKNOWN, "CONFIG", groupConfigs.failures(topics));
-        add(findings, Severity.WARNING, "CONFIG", groupConfigs.denials());
-        add(findings, Severity.WARNING, "CONFIG", groupConfigs.localChoices(topics));
-        add(findings, Severity.ERROR, "GROUP_OFFSETS", comparison.differences(topics, row -> !row.isExpected()));
-        add(findings, Severity.WARNING, "GROUP_OFFSETS", comparison.differences(topics, row -> row.isExpected()));
-        add(findings, Severity.WARNING, "GROUP_OFFSETS", groupSync.unsynced());
-        add(findings, Severity.ERROR, "GROUP_OFFSETS", groupSync.refused(topics));
+        add(findings, Severity.ERROR, FindingKind.CONFIG, expected.get(false));
+        add(findings, Severity.WARNING, FindingKind.CONFIG, expected.get(true));
+        add(findings, Severity.ERROR, FindingKind.CONFIG, groupConfigs.differences(topics));
+        add(findings, Severity.UNKNOWN, FindingKind.CONFIG, groupConfigs.failures(topics));
+        add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.denials());
+        add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.localChoices(topics));
+        add(
+                findings,
+                Severity.ERROR,
+                FindingKind.GROUP_OFFSETS,
+                comparison.differences(topics, row -> !row.isExpected()));
+        add(
+                findings,
+                Severity.WARNING,
+                FindingKind.GROUP_OFFSETS,
+                comparison.differences(topics, row -> row.isExpected()));
+        add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.unsynced());
+        add(findings, Severity.ERROR, FindingKind.GROUP_OFFSETS, groupSync.refused(topics));
         AccessReport access = acls.verify(topics);
-        add(findings, Severity.ERROR, "ACLS", access.differences());
-        add(findings, Severity.WARNING, "ACLS", access.warnings());
-        add(findings, Severity.WARNING, "ACLS", acls.credentialDifferences());
+        add(findings, Severity.ERROR, FindingKind.ACLS, access.differences());
+        add(findings, Severity.WARNING, FindingKind.ACLS, access.warnings());
+        add(findings, Severity.WARNING, FindingKind.ACLS, acls.credentialDifferences());
         if (!mirror.config().syncs().syncsAcls()) {
-            add(findings, Severity.WARNING, "ACLS", List.of(StatusCode.ACLS_NOT_COMPARED.of()));
+            add(findings, Severity.WARNING, FindingKind.ACLS, List.of(StatusCode.ACLS_NOT_COMPARED.of()));
         }
         if (mirror.config().filters().containsKey(MirrorKey.GROUPS_INCLUDE)
                 || mirror.config().filters().containsKey(MirrorKey.GROUPS_EXCLUDE)) {
-            add(findings, Severity.WARNING, "GROUP_OFFSETS", List.of(StatusCode.GROUPS_FILTERED.of()));
+            add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, List.of(StatusCode.GROUPS_FILTERED.of()));
         }
         return findings;
     }
@@ -294,8 +304,8 @@ public final class Syncs {
                                 || !mirror.cluster().configNames().contains(key)));
     }
 
-    private static void add(List<MirrorFinding> findings, Severity severity, String kind, List<Notice> notices) {
-        notices.forEach(notice -> findings.add(new MirrorFinding(severity, kind, null, notice)));
+    private static void add(List<MirrorFinding> findings, Severity severity, FindingKind kind, List<Notice> notices) {
+        notices.forEach(notice -> findings.add(kind.of(severity, notice)));
     }
 
     /** What the last rounds could not do for these topics. */
