@@ -4,6 +4,7 @@ import io.kagami.protocol.Layout.Inline;
 import io.kagami.protocol.Layout.Nullable;
 import io.kagami.protocol.Layout.Tag;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.Notice;
@@ -13,9 +14,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -249,11 +248,7 @@ public final class MirrorMessages {
             @Nullable String sourceClusterId,
             @Nullable String sourceBootstrapServers,
             @Tag(0) String sourceStatus,
-            @Tag(1) MirrorHealth health) {
-        public MirrorListing(String mirror, int topics, String sourceClusterId, String servers, String sourceStatus) {
-            this(mirror, topics, sourceClusterId, servers, sourceStatus, null);
-        }
-    }
+            @Tag(1) MirrorHealth health) {}
 
     /**
      * Reads a piece of the loss ledger.
@@ -456,88 +451,6 @@ public final class MirrorMessages {
             @Tag(1) MirrorHealth health,
             @Tag(2) List<MirrorTopicDescription> pushes,
             @Tag(3) List<ForwardedTopic> forwards) {
-        public MirrorDescription(
-                String mirror,
-                short errorCode,
-                String errorMessage,
-                String sourceClusterId,
-                String sourceBootstrapServers,
-                String sourceStatus,
-                List<MirrorTopicDescription> topics,
-                List<MirrorSync> syncs,
-                int retryAttemptsMax,
-                List<MirrorLoss> losses,
-                SourceCheck check,
-                MirrorHealth health) {
-            this(
-                    mirror,
-                    errorCode,
-                    errorMessage,
-                    sourceClusterId,
-                    sourceBootstrapServers,
-                    sourceStatus,
-                    topics,
-                    syncs,
-                    retryAttemptsMax,
-                    losses,
-                    check,
-                    health,
-                    List.of(),
-                    List.of());
-        }
-
-        public MirrorDescription(
-                String mirror,
-                short errorCode,
-                String errorMessage,
-                String sourceClusterId,
-                String sourceBootstrapServers,
-                String sourceStatus,
-                List<MirrorTopicDescription> topics,
-                List<MirrorSync> syncs,
-                int retryAttemptsMax,
-                List<MirrorLoss> losses,
-                SourceCheck check) {
-            this(
-                    mirror,
-                    errorCode,
-                    errorMessage,
-                    sourceClusterId,
-                    sourceBootstrapServers,
-                    sourceStatus,
-                    topics,
-                    syncs,
-                    retryAttemptsMax,
-                    losses,
-                    check,
-                    null);
-        }
-
-        public MirrorDescription(
-                String mirror,
-                short errorCode,
-                String errorMessage,
-                String sourceClusterId,
-                String sourceBootstrapServers,
-                String sourceStatus,
-                List<MirrorTopicDescription> topics,
-                List<MirrorSync> syncs,
-                int retryAttemptsMax,
-                List<MirrorLoss> losses) {
-            this(
-                    mirror,
-                    errorCode,
-                    errorMessage,
-                    sourceClusterId,
-                    sourceBootstrapServers,
-                    sourceStatus,
-                    topics,
-                    syncs,
-                    retryAttemptsMax,
-                    losses,
-                    null);
-        }
-
         public MirrorDescription withPushes(List<MirrorTopicDescription> others) {
             return new MirrorDescription(
                     mirror,
@@ -574,15 +487,6 @@ public final class MirrorMessages {
                     others);
         }
 
-        /** {@code topics} without the stopped ones that are also in {@code pushes}. */
-        public List<MirrorTopicDescription> unpushedTopics() {
-            Set<String> pushed =
-                    pushes.stream().map(MirrorTopicDescription::topic).collect(Collectors.toSet());
-            return topics.stream()
-                    .filter(topic -> !pushed.contains(topic.topic()))
-                    .toList();
-        }
-
         public MirrorDescription with(SourceCheck result) {
             return with(errorMessage, topics, syncs, result);
         }
@@ -604,28 +508,6 @@ public final class MirrorMessages {
                     health,
                     pushes,
                     forwards);
-        }
-
-        /** With no word about what goes on beside the topics. */
-        public MirrorDescription(
-                String mirror,
-                short errorCode,
-                String errorMessage,
-                String sourceClusterId,
-                String sourceBootstrapServers,
-                String sourceStatus,
-                List<MirrorTopicDescription> topics) {
-            this(
-                    mirror,
-                    errorCode,
-                    errorMessage,
-                    sourceClusterId,
-                    sourceBootstrapServers,
-                    sourceStatus,
-                    topics,
-                    List.of(),
-                    0,
-                    List.of());
         }
     }
 
@@ -651,18 +533,14 @@ public final class MirrorMessages {
     /**
      * One result of a plan, a check or a verification.
      *
-     * @param kind a stable name for scripts
+     * @param kind the name of a {@link FindingKind}, possibly one of a later release
      * @param topic null if it concerns no single topic
      * @param notice null from a release without status codes
      */
     public record MirrorFinding(
             Severity severity, String kind, @Nullable String topic, String text, @Tag(0) Notice notice) {
-        public MirrorFinding(Severity severity, String kind, String topic, String text) {
-            this(severity, kind, topic, text, null);
-        }
-
-        public MirrorFinding(Severity severity, String kind, String topic, Notice notice) {
-            this(severity, kind, topic, notice.text(), notice);
+        public boolean is(FindingKind other) {
+            return kind.equals(other.name());
         }
     }
 
@@ -717,16 +595,6 @@ public final class MirrorMessages {
             List<MirrorFinding> findings,
             @Tag(0) Long offsetsAgeMs)
             implements ResponseBody {
-        public CheckClusterMirrorResponse(
-                short errorCode,
-                String errorMessage,
-                int topics,
-                int partitions,
-                long lagMs,
-                List<MirrorFinding> findings) {
-            this(errorCode, errorMessage, topics, partitions, lagMs, findings, null);
-        }
-
         public CheckClusterMirrorResponse with(String otherMessage, List<MirrorFinding> otherFindings) {
             return new CheckClusterMirrorResponse(
                     errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs);
@@ -824,10 +692,6 @@ public final class MirrorMessages {
 
     /** Number of entries of one kind in the loss ledger. */
     public record MirrorLoss(String kind, long entries, @Tag(0) long acknowledged) {
-        public MirrorLoss(String kind, long entries) {
-            this(kind, entries, 0);
-        }
-
         public long unacknowledged() {
             return Math.max(0, entries - acknowledged);
         }
@@ -852,9 +716,8 @@ public final class MirrorMessages {
         /** The name of an entry that is no sync: its error names the hung disks of the destination. */
         public static final String HUNG_DISKS = "hung-disks";
 
-        public MirrorSync(String name, String state, String errorMessage, long lastSuccessAgoMs, List<String> notes) {
-            this(name, state, errorMessage, lastSuccessAgoMs, notes, null);
-        }
+        /** The name of an entry that is no sync: its notes tell what a drain is waiting for. */
+        public static final String DRAIN = "drain";
     }
 
     /**
@@ -866,17 +729,7 @@ public final class MirrorMessages {
             Uuid topicId,
             @Nullable String desiredState,
             List<String> originPath,
-            List<MirrorPartitionDescription> partitions) {
-        /** The state to show for a partition. A handover and the end of a push are states of the topic only. */
-        public String shownState(MirrorPartitionDescription partition) {
-            boolean ofTopic = "HANDING_OVER".equals(desiredState) || "ENDING".equals(desiredState);
-            return ofTopic
-                            && !partition.state().equals("FAILED")
-                            && !partition.state().equals("UNKNOWN")
-                    ? desiredState
-                    : partition.state();
-        }
-    }
+            List<MirrorPartitionDescription> partitions) {}
 
     /**
      * Numbers that are not known are -1, never 0.
@@ -908,73 +761,7 @@ public final class MirrorMessages {
             @Nullable String errorMessage,
             @Tag(0) @Inline MirrorLeftOut leftOut,
             @Tag(1) Notice error,
-            @Tag(2) List<Notice> notes) {
-        public MirrorPartitionDescription(
-                int partition,
-                String state,
-                long sourceStartOffset,
-                long sourceOffset,
-                long destinationStartOffset,
-                long destinationOffset,
-                long lag,
-                long lagBytes,
-                long lagMs,
-                long measuredAgoMs,
-                long mirroredBytes,
-                int retryAttempt,
-                String errorMessage,
-                MirrorLeftOut leftOut) {
-            this(
-                    partition,
-                    state,
-                    sourceStartOffset,
-                    sourceOffset,
-                    destinationStartOffset,
-                    destinationOffset,
-                    lag,
-                    lagBytes,
-                    lagMs,
-                    measuredAgoMs,
-                    mirroredBytes,
-                    retryAttempt,
-                    errorMessage,
-                    leftOut,
-                    null,
-                    List.of());
-        }
-
-        /** Of a partition that was copied from the earliest offset. */
-        public MirrorPartitionDescription(
-                int partition,
-                String state,
-                long sourceStartOffset,
-                long sourceOffset,
-                long destinationStartOffset,
-                long destinationOffset,
-                long lag,
-                long lagBytes,
-                long lagMs,
-                long measuredAgoMs,
-                long mirroredBytes,
-                int retryAttempt,
-                String errorMessage) {
-            this(
-                    partition,
-                    state,
-                    sourceStartOffset,
-                    sourceOffset,
-                    destinationStartOffset,
-                    destinationOffset,
-                    lag,
-                    lagBytes,
-                    lagMs,
-                    measuredAgoMs,
-                    mirroredBytes,
-                    retryAttempt,
-                    errorMessage,
-                    null);
-        }
-    }
+            @Tag(2) List<Notice> notes) {}
 
     /**
      * The source offsets that a partition lacks because of its topic's start position.
