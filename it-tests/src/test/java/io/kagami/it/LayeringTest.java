@@ -203,6 +203,26 @@ class LayeringTest {
     }
 
     @Test
+    void onlyTheRoleAndTheMetadataReadTheStoredFlagsOfATopic() {
+        Set<String> marks = Set.of("RECOVER", "HANDOVER", "COPY_BACK", "RECOPYING");
+        Set<String> flags = Set.of("desired", "permits", "forwarding");
+        noClasses()
+                .that()
+                .resideOutsideOfPackages("io.kagami.mirror.core.role", "io.kagami.broker.core.cluster")
+                .and()
+                .haveNameNotMatching(".*[.](Permit|Forwarding)")
+                .should()
+                .accessTargetWhere(describe("is a stored flag", access -> switch (access.getTargetOwner()
+                        .getSimpleName()) {
+                    case "Permit" -> marks.contains(access.getName());
+                    case "TopicImage" -> flags.contains(access.getName());
+                    case "Forwarding" -> true;
+                    default -> false;
+                }))
+                .check(MAIN);
+    }
+
+    @Test
     void chronicleIsSeenByFileMappingOnly() {
         noClasses()
                 .that(describe("are not FileMapping", c -> !c.getFullName()

@@ -2,7 +2,6 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LeftOut;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
@@ -67,7 +66,7 @@ final class Descriptions {
                         .toList()
                 : List.of();
         Long offsetsAgeMs = receipts.offsetsAgeMs(mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.desired() != Desired.STOPPED && !statuses.isDeletedOnSource(topic.name()))
+                .filter(topic -> !topic.role().isStopped() && !statuses.isDeletedOnSource(topic.name()))
                 .toList());
         MirrorHealth health = new MirrorHealth(source.state(), notes(statuses, notes), held, losses, offsetsAgeMs);
         List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()
@@ -128,13 +127,12 @@ final class Descriptions {
     }
 
     private MirrorTopicDescription topic(LocalTopic topic, List<PartitionStatus> parts, boolean withPartitions) {
-        boolean stopped =
-                topic.desired() == Desired.STOPPED && parts.stream().allMatch(part -> part.phase() == Phase.STOPPED);
+        boolean stopped = topic.role().isStopped() && parts.stream().allMatch(part -> part.phase() == Phase.STOPPED);
         StartOffsets starts = withPartitions ? LeftOutRanges.of(mirror, topic, parts) : StartOffsets.NONE;
         return new MirrorTopicDescription(
                 topic.name(),
                 topic.topicId(),
-                String.valueOf(topic.desired()),
+                String.valueOf(topic.role().desired()),
                 stopped ? List.of() : source.mirrors().path(topic.name()),
                 withPartitions
                         ? parts.stream().map(part -> partition(part, starts)).toList()

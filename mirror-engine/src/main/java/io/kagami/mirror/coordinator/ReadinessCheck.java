@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.coordinator.push.Pushes;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.FailoverLag;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
@@ -96,7 +95,7 @@ final class ReadinessCheck {
     private void select() {
         selection = TopicSelection.withPushes(mirror, request.topics(), request.exclude());
         active = selection.topics().stream()
-                .filter(topic -> topic.desired() != Desired.STOPPED)
+                .filter(topic -> !topic.role().isStopped())
                 .toList();
     }
 
@@ -163,7 +162,7 @@ final class ReadinessCheck {
 
     private List<String> withoutOffsets() {
         return active.stream()
-                .filter(topic -> topic.desired() == Desired.MIRRORING)
+                .filter(topic -> topic.role().isFetched())
                 .map(LocalTopic::name)
                 .filter(syncs::awaitsOffsets)
                 .toList();
@@ -312,7 +311,7 @@ final class ReadinessCheck {
             // Unknown and unaligned partitions are already named by their states.
             Notice refusal = PendingStop.forceReason(mirror, topic, statuses);
             if (refusal != null
-                    && (topic.isRestoring()
+                    && (topic.role().isRestoring()
                             || statuses.of(topic.name()).stream()
                                     .allMatch(part -> part.reportedPhase() == Phase.MIRRORING))) {
                 states.add(refusal, topic.name());

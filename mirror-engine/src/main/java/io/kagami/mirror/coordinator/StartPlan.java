@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorKey;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.DestinationConfigs;
 import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.core.Permit;
@@ -167,7 +166,7 @@ public final class StartPlan {
     private boolean isStopped(String topic) {
         return mirror.cluster()
                 .topic(topic)
-                .filter(local -> local.desired() == Desired.STOPPED)
+                .filter(local -> local.role().isStopped())
                 .isPresent();
     }
 
@@ -198,9 +197,8 @@ public final class StartPlan {
     private void onResult(TopicResult result) {
         String name = result.topic();
         Optional<LocalTopic> local = mirror.cluster().topic(name);
-        boolean active = local.filter(
-                        topic -> mirror.name().equals(topic.mirror()) && topic.desired() != Desired.STOPPED)
-                .isPresent();
+        boolean active =
+                local.filter(topic -> topic.role().isMirroredBy(mirror.name())).isPresent();
         // Only a command fails for a paused topic; discovery leaves it alone.
         boolean refused = result.errorCode() != 0 && !(active && words.isEmpty());
         put(

@@ -1,7 +1,6 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
@@ -21,7 +20,7 @@ final class StoppedTopics {
     /** A topic has been migrated, and is omitted, if {@code topics.exclude} matches it or the source mirrors it back. */
     static List<LocalTopic> among(TopicSelection selection, MirrorContext mirror, SourceCluster source) {
         return selection.topics().stream()
-                .filter(topic -> topic.desired() == Desired.STOPPED
+                .filter(topic -> topic.role().isStopped()
                         && mirror.config().exclude().excludedBy(topic.name()) == null
                         && !source.mirrors().isOwnCopy(topic.name()))
                 .toList();

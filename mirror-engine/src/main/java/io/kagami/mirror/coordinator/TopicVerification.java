@@ -3,7 +3,6 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -76,7 +75,7 @@ final class TopicVerification {
             findings.add(FindingKind.NO_MATCH.of(Severity.UNKNOWN, StatusCode.NO_TOPIC_SELECTED.of()));
         }
         List<LocalTopic> stopped = selection.topics().stream()
-                .filter(topic -> topic.desired() == Desired.STOPPED)
+                .filter(topic -> topic.role().isStopped())
                 .toList();
         source.metadata(
                 selection.names(),
@@ -111,7 +110,7 @@ final class TopicVerification {
         List<String> active = new ArrayList<>();
         List<String> stopped = new ArrayList<>();
         for (LocalTopic topic : selection.topics()) {
-            (topic.desired() == Desired.STOPPED ? stopped : active).add(topic.name());
+            (topic.role().isStopped() ? stopped : active).add(topic.name());
             ClusterMetadata.Topic onSource = metadata.topics().get(topic.name());
             if (onSource == null || onSource.errorCode() != 0) {
                 Errors error =
@@ -120,7 +119,7 @@ final class TopicVerification {
                         Severity.UNKNOWN, topic.name(), StatusCode.TOPIC_NOT_SERVED.of(error.name())));
                 continue;
             }
-            if (topic.desired() != Desired.STOPPED && onSource.partitions().size() != topic.partitions()) {
+            if (!topic.role().isStopped() && onSource.partitions().size() != topic.partitions()) {
                 Notice counts =
                         StatusCode.PARTITION_COUNT.of(onSource.partitions().size(), topic.partitions());
                 findings.add(FindingKind.PARTITIONS.of(Severity.ERROR, topic.name(), counts));
@@ -149,7 +148,7 @@ final class TopicVerification {
     private void addRange(LocalTopic topic, PartitionStatus part, EndOffsets.End sourceEnd) {
         MirrorPartition id = part.id();
         Position log = part.log().orElse(null);
-        boolean stopped = topic.desired() == Desired.STOPPED;
+        boolean stopped = topic.role().isStopped();
         Notice problem = null;
         if (log == null) {
             problem = part.isUnknown() ? StatusCode.STATE_UNKNOWN.of(part.note()) : StatusCode.LOG_OFFLINE.of();

@@ -40,14 +40,6 @@ public interface LocalCluster {
             return role.mirror();
         }
 
-        public Desired desired() {
-            return role.desired();
-        }
-
-        public boolean isRestoring() {
-            return role.isRestoring();
-        }
-
         public boolean isForwarded() {
             return role.isForwarded();
         }

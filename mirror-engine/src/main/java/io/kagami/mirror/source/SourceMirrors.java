@@ -3,7 +3,6 @@ package io.kagami.mirror.source;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon.Memory;
 import io.kagami.mirror.core.LastPosition;
@@ -151,9 +150,7 @@ public final class SourceMirrors {
                 && mirror.cluster()
                         .topic(topic)
                         .filter(local -> loop(topic).isPresent()
-                                || (local.mirror() != null
-                                        && local.desired() != Desired.STOPPED
-                                        && local.topicId().equals(source.topicId(topic))))
+                                || (local.role().isMirrored() && local.topicId().equals(source.topicId(topic))))
                         .isPresent();
     }
 
