@@ -17,7 +17,6 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.WriteAccess;
 import io.kagami.mirror.status.ForwardStatus;
-import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.Notice;
@@ -111,39 +110,37 @@ record ForwardCommand(
     }
 
     private CompletableFuture<Map<String, Notice>> refusals(List<String> topics) {
-        return Stages.<StatusSnapshot>of(result -> leaders.statuses(topics, result::complete))
-                .thenCompose(statuses -> {
-                    Map<String, Notice> refusals = new HashMap<>();
-                    statuses.all().forEach(part -> {
-                        String problem = part.isUnknown()
-                                ? part.note()
-                                : ForwardStatus.lagProblem(
-                                        part.reportedPhase(),
-                                        part.fetch(),
-                                        mirror.executor().nowMs());
-                        if (problem != null) {
-                            refusals.putIfAbsent(
-                                    part.id().topic(),
-                                    StatusCode.FORWARD_UNAVAILABLE
-                                            .of(problem)
-                                            .with("partitions", part.id().partition()));
+        return leaders.statuses(topics).thenCompose(statuses -> {
+            Map<String, Notice> refusals = new HashMap<>();
+            statuses.all().forEach(part -> {
+                String problem = part.isUnknown()
+                        ? part.note()
+                        : ForwardStatus.lagProblem(
+                                part.reportedPhase(),
+                                part.fetch(),
+                                mirror.executor().nowMs());
+                if (problem != null) {
+                    refusals.putIfAbsent(
+                            part.id().topic(),
+                            StatusCode.FORWARD_UNAVAILABLE
+                                    .of(problem)
+                                    .with("partitions", part.id().partition()));
+                }
+            });
+            List<String> healthy = topics.stream()
+                    .filter(topic -> !refusals.containsKey(topic))
+                    .toList();
+            return WriteAccess.missing(new TargetClient(new Flow(mirror.executor()), source), healthy)
+                    .handle((missing, failure) -> {
+                        if (failure == null) {
+                            refusals.putAll(missing);
+                        } else {
+                            healthy.forEach(topic -> refusals.put(
+                                    topic, StatusCode.FORWARD_UNAVAILABLE.of(Texts.reason(Causes.of(failure)))));
                         }
+                        return refusals;
                     });
-                    List<String> healthy = topics.stream()
-                            .filter(topic -> !refusals.containsKey(topic))
-                            .toList();
-                    return WriteAccess.missing(new TargetClient(new Flow(mirror.executor()), source), healthy)
-                            .handle((missing, failure) -> {
-                                if (failure == null) {
-                                    refusals.putAll(missing);
-                                } else {
-                                    healthy.forEach(topic -> refusals.put(
-                                            topic,
-                                            StatusCode.FORWARD_UNAVAILABLE.of(Texts.reason(Causes.of(failure)))));
-                                }
-                                return refusals;
-                            });
-                });
+        });
     }
 
     /** Waits for all brokers, because a leader with older metadata gives producers a permanent error. */

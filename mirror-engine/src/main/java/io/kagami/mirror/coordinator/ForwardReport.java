@@ -50,11 +50,6 @@ record ForwardReport(LocalTopic topic, List<ForwardStatus> partitions, SourceRea
                 : obstacles;
     }
 
-    /** Whether the obstacle only needs time. */
-    static boolean passes(Notice obstacle) {
-        return obstacle.is(StatusCode.SOURCE_GROUPS_UNDECIDED) || obstacle.is(StatusCode.FORWARD_SETTLING);
-    }
-
     List<Notice> notes() {
         Writers writers = writers();
         List<Notice> notes = new ArrayList<>();

@@ -3,6 +3,10 @@ package io.kagami.mirror.coordinator;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.coordinator.operation.Runner;
+import io.kagami.mirror.coordinator.operation.Steps;
+import io.kagami.mirror.coordinator.restore.core.RefillProgress;
+import io.kagami.mirror.coordinator.restore.core.RestoreState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
@@ -14,7 +18,6 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.sync.FailoverChanges;
 import io.kagami.mirror.sync.FailoverChanges.Groups;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
@@ -25,14 +28,15 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Runs one restore operation: starts stopped topics with the mark of a restore, and waits until {@link Restores} has removed it. Used on the mirror's loop only. */
-final class RestoreCommand implements Runnable, TopicStarter.Observer {
-    /** Shorter than the limit of every operation, so that each topic gets its own reason. */
-    private static final long IDLE_MS = MirrorOperation.IDLE_MS_MAX - 10_000;
-
+final class RestoreCommand implements Runnable, TopicStarter.Observer, Steps<RestoreState> {
     private final MirrorContext mirror;
     private final TopicStarter starter;
     private final FailoverChanges changes;
@@ -129,11 +133,16 @@ final class RestoreCommand implements Runnable, TopicStarter.Observer {
                 this,
                 results -> {
                     results.stream().filter(result -> result.errorCode() != 0).forEach(this::settle);
-                    if (operation.request().isDryRun()) {
-                        List.copyOf(unfinished.keySet()).forEach(this::succeed);
-                    }
                     restores.wake();
-                    await(List.of());
+                    RestoreState first = RestoreState.begin(unfinished.keySet(), nowMs());
+                    if (operation.request().isDryRun()) {
+                        preview(first);
+                    } else {
+                        mirror.onLoop(
+                                new Runner<>(mirror.executor(), operation::hasEnded, this, poll(first)).start(),
+                                this::onEnd,
+                                operation::fail);
+                    }
                 },
                 operation::fail);
     }
@@ -184,41 +193,61 @@ final class RestoreCommand implements Runnable, TopicStarter.Observer {
         }
     }
 
-    /** @param before what each unfinished topic had copied at the previous poll */
-    private void await(List<Long> before) {
-        List<Long> copied = new ArrayList<>();
-        List<String> restored = new ArrayList<>();
-        for (String name : List.copyOf(unfinished.keySet())) {
-            LocalTopic topic = mirror.cluster()
-                    .topic(name)
-                    .filter(local -> mirror.covers(name))
-                    .orElse(null);
-            if (topic == null) {
-                settle(TopicResults.superseded(name));
-            } else if (!topic.role().isRestoring()) {
-                restored.add(name);
-            } else if (restores.pending(topic).needsOperator() || operation.idleMs() >= IDLE_MS) {
-                settle(TopicResults.invalidState(
-                        name,
-                        StatusCode.RESTORE_PENDING
-                                .of()
-                                .with("reason", restores.pending(topic).reason())));
-            } else {
-                copied.add(restores.pending(topic).copied());
+    private long nowMs() {
+        return mirror.executor().elapsedMs();
+    }
+
+    @Override
+    public boolean isFinal(RestoreState state) {
+        return state.waiting().isEmpty();
+    }
+
+    @Override
+    public long pauseMs(RestoreState state) {
+        return Restores.POLL_MS / 2;
+    }
+
+    @Override
+    public CompletionStage<RestoreState> run(RestoreState state, BooleanSupplier current) {
+        return CompletableFuture.completedFuture(poll(state));
+    }
+
+    private RestoreState poll(RestoreState state) {
+        RestoreState next = state.afterPoll(progress(state.waiting()), nowMs());
+        if (!next.copied().equals(state.copied())) {
+            operation.advance(State.RESTORING, total - next.waiting().size(), total);
+        }
+        return next;
+    }
+
+    private Map<String, Optional<RefillProgress>> progress(Set<String> topics) {
+        return topics.stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .filter(topic -> topic.role().isMirroredBy(mirror.name()))
+                .collect(Collectors.toMap(
+                        LocalTopic::name,
+                        topic ->
+                                topic.role().isRestoring() ? Optional.of(restores.progress(topic)) : Optional.empty()));
+    }
+
+    /** The command would fail at its first poll for an unfinished restore that needs an operator. */
+    private void preview(RestoreState first) {
+        first.afterPoll(progress(first.waiting()), nowMs()).failures().forEach((topic, cause) -> {
+            if (cause.is(StatusCode.RESTORE_PENDING)) {
+                settle(TopicResults.invalidState(topic, cause));
             }
-        }
-        if (!copied.equals(before)) {
-            operation.advance(State.RESTORING, total - copied.size(), total);
-        }
-        if (copied.isEmpty() || operation.hasEnded()) {
-            changes.groups(restored, this::finish, failure -> {
-                operation.warn("a group with members may have kept its offsets; the groups cannot be read: "
-                        + Texts.reason(failure));
-                finish(Map.of());
-            });
-        } else {
-            mirror.executor().after(Restores.POLL_MS / 2, () -> await(copied));
-        }
+        });
+        List.copyOf(unfinished.keySet()).forEach(this::succeed);
+        operation.finish();
+    }
+
+    private void onEnd(RestoreState last) {
+        last.failures().forEach((topic, cause) -> settle(TopicResults.invalidState(topic, cause)));
+        changes.groups(List.copyOf(unfinished.keySet()), this::finish, failure -> {
+            operation.warn("a group with members may have kept its offsets; the groups cannot be read: "
+                    + Texts.reason(failure));
+            finish(Map.of());
+        });
     }
 
     /** Adds what still differs. Members may have joined or left since the preview. */

@@ -135,19 +135,13 @@ final class StopCommands {
             List<String> topics =
                     stop.admit(statuses).stream().map(LocalTopic::name).toList();
             if (stop.drains() && (!topics.isEmpty() || request.hasPatterns())) {
-                DrainRun drain = new DrainRun(
-                        mirror,
-                        source,
-                        leaders,
-                        discovery,
-                        syncs,
-                        switchovers,
-                        stop,
-                        statuses,
-                        result -> countLosses(stop, () -> onDrained(stop, result)));
+                DrainRun drain = new DrainRun(mirror, source, leaders, discovery, syncs, switchovers, stop, statuses);
                 drains.keySet().removeIf(Operation::hasEnded);
                 drains.put(stop.operation(), drain);
-                drain.start();
+                mirror.onLoop(
+                        drain.start(),
+                        result -> countLosses(stop, () -> onDrained(stop, result)),
+                        stop.operation()::fail);
             } else {
                 record(stop, topics);
             }
@@ -171,9 +165,7 @@ final class StopCommands {
     private void onDrained(PendingStop stop, DrainRun.Result result) {
         drains.remove(stop.operation());
         long seconds = stop.request().timeoutMs() / 1000;
-        result.refused()
-                .forEach((topic, reason) ->
-                        stop.add(notDrained(topic, StatusCode.NOT_DRAINED.of(seconds, reason), result)));
+        result.refused().keySet().forEach(topic -> stop.add(notDrained(topic, seconds, result)));
         stop.warnOfUnmirrored(result.sourceTopics());
         ForwardReport.unconfirmed(result.forwards(), result.drained()).forEach(stop.operation()::warn);
         result.drained()
@@ -189,15 +181,29 @@ final class StopCommands {
         record(stop, result.drained());
     }
 
-    private static TopicResult notDrained(String topic, Notice reason, DrainRun.Result result) {
+    private TopicResult notDrained(String topic, long seconds, DrainRun.Result result) {
+        List<Notice> obstacles = result.refused().get(topic);
+        Notice reason = StatusCode.NOT_DRAINED.of(
+                seconds, DrainRounds.describe(obstacles) + fullDisks(topic, result.statuses()));
         // The other causes name the applications. The message keeps them for clients that read no causes.
-        Notice summary = result.isInUse(topic) ? reason.with("reason", "applications still use the source") : reason;
-        return new TopicResult(
-                topic,
-                Errors.REQUEST_TIMED_OUT.code(),
-                reason.text(),
-                Stream.concat(Stream.of(summary), result.unmoved(topic).stream())
-                        .toList());
+        List<Notice> causes =
+                new ArrayList<>(List.of(result.isInUse(topic) ? reason.with("reason", DrainRounds.IN_USE) : reason));
+        causes.addAll(result.unmoved(topic));
+        for (Notice obstacle : result.isInUse(topic) ? List.<Notice>of() : obstacles) {
+            if (causes.stream().noneMatch(cause -> cause.code().equals(obstacle.code()))) {
+                causes.add(obstacle);
+            }
+        }
+        return new TopicResult(topic, Errors.REQUEST_TIMED_OUT.code(), reason.text(), causes);
+    }
+
+    private String fullDisks(String topic, StatusSnapshot statuses) {
+        return mirror.cluster()
+                .fullDisks()
+                .filter(disks -> statuses.of(topic).stream()
+                        .anyMatch(part -> mirror.cluster().lacksSpace(part.id())))
+                .map(disks -> "; " + disks + ". A stop without --drain needs no space")
+                .orElse("");
     }
 
     /** A warning if the destination's retention has deleted records that the source still had at the last fetch. */

@@ -2,12 +2,14 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.stop.core.DrainRound;
 import io.kagami.mirror.core.Drain;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.ReceiptText;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LossLedger.Wait;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
@@ -18,13 +20,16 @@ import io.kagami.mirror.sync.GroupsAtStop;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
@@ -46,7 +51,7 @@ final class StopDryRun {
 
     private boolean reporting;
     private Defects defects = Defects.NONE;
-    private Map<SourceKey, EndOffsets.End> earlierEnds = Map.of();
+    private final Map<MirrorPartition, Long> earlierEnds = new HashMap<>();
 
     StopDryRun(
             MirrorContext mirror,
@@ -91,7 +96,10 @@ final class StopDryRun {
         mirror.executor().after(SOURCE_TIMEOUT_MS, () -> first.complete(Map.of()));
         EndOffsets.read(source, SourceKey.of(topics), first::complete);
         first.thenAccept(ends -> {
-            earlierEnds = ends;
+            topics.forEach(topic -> mirror.partitionsOf(topic)
+                    .forEach(id -> Optional.ofNullable(ends.get(SourceKey.of(topic, id.partition())))
+                            .filter(end -> end.error() == null)
+                            .ifPresent(end -> earlierEnds.put(id, end.offset()))));
             mirror.executor().after(ends.isEmpty() ? 0 : Drain.STILL_MS, this::readSource);
         });
     }
@@ -103,9 +111,7 @@ final class StopDryRun {
         source.metadata(
                 stop.request().hasPatterns() ? null : selection.names(),
                 metadata -> EndOffsets.read(
-                        source,
-                        SourceKey.of(selection.topics()),
-                        ends -> report(ends, SourceCluster.userTopics(metadata))),
+                        source, SourceKey.of(selection.topics()), ends -> report(ends, Optional.of(metadata))),
                 failure -> onUnreachable());
     }
 
@@ -113,11 +119,11 @@ final class StopDryRun {
         listed.complete(null);
         if (!reporting) {
             stop.warn("the source did not respond; a stop works without it, a drain does not");
-            report(Map.of(), Set.of());
+            report(Map.of(), Optional.empty());
         }
     }
 
-    private void report(Map<SourceKey, EndOffsets.End> ends, Set<String> sourceTopics) {
+    private void report(Map<SourceKey, EndOffsets.End> ends, Optional<ClusterMetadata> metadata) {
         if (reporting) {
             return;
         }
@@ -127,7 +133,8 @@ final class StopDryRun {
                     List<LocalTopic> topics = stop.admit(statuses);
                     StatusSnapshot known = receipts.withKnownLag(statuses);
                     stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
-                    reportUnmirrored(sourceTopics);
+                    reportUnmirrored(metadata.map(SourceCluster::userTopics).orElse(Set.of()));
+                    DrainRounds rounds = new DrainRounds(mirror, known, reports);
 
                     List<String> names = topics.stream().map(LocalTopic::name).toList();
                     ForwardReport.unconfirmed(reports, names).forEach(stop.operation()::warn);
@@ -141,7 +148,14 @@ final class StopDryRun {
                                             forecast(topic, known, ends),
                                             forwarded,
                                             stop.drains()
-                                                    ? obstacles(topic, known, ends, forwarded, findings)
+                                                    ? obstacles(
+                                                            metadata.map(read -> rounds.of(topic, read, ends))
+                                                                    .orElseGet(
+                                                                            () -> rounds.unread(
+                                                                                    topic,
+                                                                                    StatusCode.DRAIN_END_UNKNOWN.of(
+                                                                                            "the source does not respond"))),
+                                                            findings)
                                                     : Set.of()));
                                 }
                                 findings.warnings().forEach(stop.operation()::warn);
@@ -185,50 +199,20 @@ final class StopDryRun {
     }
 
     /** What a drain would wait for until its timeout, if nothing changes. */
-    private Set<String> obstacles(
-            LocalTopic topic,
-            StatusSnapshot statuses,
-            Map<SourceKey, EndOffsets.End> ends,
-            ForwardReport forwarded,
-            GroupsAtStop.Findings findings) {
-        if (ends.isEmpty()) {
-            return Set.of("the source does not respond");
-        }
+    private Set<String> obstacles(DrainRound.Topic topic, GroupsAtStop.Findings findings) {
         Set<String> obstacles = new LinkedHashSet<>();
-        if (forwarded != null) {
-            forwarded.notes().stream()
-                    .filter(note -> !ForwardReport.passes(note))
-                    .forEach(note -> obstacles.add(
-                            ForwardedTopic.isUnmoved(note) ? "applications still use the source" : note.cause()));
-            if (findings.changelogs().apply(topic.name()).stream()
-                    .anyMatch(notice -> notice.is(StatusCode.CHANGELOGS_INCOMPLETE))) {
-                obstacles.add("a changelog of its groups is incomplete");
-            }
+        // The result's other causes name the applications and the changelogs.
+        topic.lastingObstacles(earlierEnds)
+                .forEach(obstacle ->
+                        obstacles.add(ForwardedTopic.isUnmoved(obstacle) ? DrainRounds.IN_USE : obstacle.cause()));
+        if (topic.forwarded()
+                && findings.changelogs().apply(topic.name()).stream()
+                        .anyMatch(notice -> notice.is(StatusCode.CHANGELOGS_INCOMPLETE))) {
+            obstacles.add("a changelog of its groups is incomplete");
         }
-        for (PartitionStatus part : statuses.of(topic.name())) {
-            SourceKey key = SourceKey.of(topic, part.id().partition());
-            EndOffsets.End end = ends.get(key);
-            EndOffsets.End earlier = earlierEnds.get(key);
-            if (end != null && earlier != null && earlier.error() == null && end.offset() > earlier.offset()) {
-                obstacles.add("producers still write to the source");
-            }
-            String partition = "partition " + part.id().partition() + ": ";
-            if (end != null && end.error() != null) {
-                obstacles.add(partition + end.error());
-            } else if (part.log().isEmpty()) {
-                obstacles.add(partition
-                        + (part.isUnknown()
-                                ? part.note()
-                                : StatusCode.LOG_OFFLINE.of().cause()));
-            } else if (part.reportedPhase() == Phase.FAILED) {
-                obstacles.add(partition + "mirroring has failed");
-            } else if (lag(part, end) != 0 && mirror.cluster().lacksSpace(part.id())) {
-                obstacles.add(partition + "a disk is full");
-            } else if (lag(part, end) != 0) {
-                part.stall().ifPresent(stall -> obstacles.add(partition + stall.cause()));
-            }
-        }
-        syncs.failures(topic.name()).forEach(failure -> obstacles.add("the last sync failed: " + failure));
+        syncs.failures(topic.name())
+                .forEach(failure ->
+                        obstacles.add(StatusCode.SYNC_FAILED.of(failure).cause()));
         return obstacles;
     }
 

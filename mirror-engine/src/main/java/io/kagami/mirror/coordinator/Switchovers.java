@@ -31,12 +31,9 @@ import org.slf4j.LoggerFactory;
 final class Switchovers {
     private static final Logger LOG = LoggerFactory.getLogger(Switchovers.class);
 
-    private static final long PROOF_MS = 5_000;
-
     /** From the proof until the stop must be stored. The metadata refuses it for a topic that was reopened. */
     private static final long STOP_MS = 15_000;
 
-    private static final long POLL_MS = 10;
     private static final long REOPEN_MS = 250;
 
     private final MirrorContext mirror;
@@ -101,79 +98,86 @@ final class Switchovers {
                 });
     }
 
-    /**
-     * Closes forwarding, and completes with the proven end offsets. It fails with the reason, after it has reopened forwarding.
-     *
-     * @param idleEnds of those of the topics that are not forwarded, which must not change meanwhile
-     */
-    CompletableFuture<Map<MirrorPartition, Long>> attempt(
-            Operation operation, List<LocalTopic> topics, Map<MirrorPartition, Long> idleEnds) {
-        List<LocalTopic> forwarded =
-                topics.stream().filter(LocalTopic::isForwarded).toList();
-        List<String> names = forwarded.stream().map(LocalTopic::name).toList();
-        onMetadata();
-        if (names.stream().anyMatch(owners::containsKey)) {
-            return CompletableFuture.failedFuture(unproven("another drain is switching the topic"));
+    /** One drain's hold on the writes of its forwarded topics. Each step fails with the reason for which the switch must be abandoned. */
+    final class Attempt {
+        private final Operation operation;
+        private final List<LocalTopic> topics;
+        private final List<LocalTopic> forwarded;
+        private final List<String> names;
+        private final Map<MirrorPartition, Long> idleEnds;
+        private List<ForwardStatus> statuses = List.of();
+        private boolean abandoned;
+
+        /** @param idleEnds of those of the topics that are not forwarded, which must not change meanwhile */
+        Attempt(Operation operation, List<LocalTopic> topics, Map<MirrorPartition, Long> idleEnds) {
+            this.operation = operation;
+            this.topics = topics;
+            this.forwarded = topics.stream().filter(LocalTopic::isForwarded).toList();
+            this.names = forwarded.stream().map(LocalTopic::name).toList();
+            this.idleEnds = idleEnds;
         }
-        long proofMs = PROOF_MS + leaders.allowanceMs();
-        long untilMs = mirror.executor().elapsedMs() + proofMs + STOP_MS;
-        CompletableFuture<Map<MirrorPartition, Long>> proof = new CompletableFuture<>();
-        names.forEach(name -> owners.put(
-                name,
-                () -> !proof.isCompletedExceptionally()
-                        && !operation.hasEnded()
-                        && mirror.executor().elapsedMs() < untilMs));
-        mirror.executor()
-                .after(
-                        proofMs,
-                        () -> proof.completeExceptionally(
-                                unproven("the end offsets were not confirmed within " + proofMs / 1000 + " s")));
-        Stages.forward(
-                flow.on(mirror.cluster().setForwarding(mirror.name(), term, forwarded, Stage.OPEN, Stage.CLOSED))
-                        .thenCompose(stored -> leaders.forwardStatuses(names))
-                        .thenCompose(first -> flow.iterate(
-                                first,
-                                statuses ->
-                                        proof.isDone() || statuses.stream().allMatch(status -> status.inFlight() == 0),
-                                busy -> flow.delay(leaders.pollMs(POLL_MS))
-                                        .thenCompose(later -> leaders.forwardStatuses(names))))
-                        .thenCompose(statuses -> prove(topics, names, statuses, idleEnds)),
-                proof);
-        return proof.exceptionallyCompose(failure -> {
+
+        /** Holds the writes, and completes as {@link #isQuiet}. */
+        CompletableFuture<Boolean> close(long proofDeadlineMs) {
             onMetadata();
-            return reopen().thenCompose(attempted -> CompletableFuture.failedFuture(failure));
-        });
+            if (names.stream().anyMatch(owners::containsKey)) {
+                throw unproven("another drain is switching the topic");
+            }
+            names.forEach(name -> owners.put(
+                    name,
+                    () -> !abandoned
+                            && !operation.hasEnded()
+                            && mirror.executor().elapsedMs() < proofDeadlineMs + STOP_MS));
+            return flow.on(mirror.cluster().setForwarding(mirror.name(), term, forwarded, Stage.OPEN, Stage.CLOSED))
+                    .thenCompose(stored -> isQuiet());
+        }
+
+        /** Whether the leaders have acknowledged all forwarded writes. */
+        CompletableFuture<Boolean> isQuiet() {
+            return leaders.forwardStatuses(names).thenApply(reported -> {
+                statuses = reported;
+                return reported.stream().allMatch(status -> status.inFlight() == 0);
+            });
+        }
+
+        /** Completes with the end offsets. Every forwarded write has been copied back, so any other record on the source is a direct one. */
+        CompletableFuture<Map<MirrorPartition, Long>> prove() {
+            Map<MirrorPartition, Long> expected = new HashMap<>(idleEnds);
+            statuses.forEach(status -> expected.put(status.id(), status.mirroredEnd()));
+            return Stages.<Map<SourceKey, EndOffsets.End>>of(
+                            ends -> EndOffsets.read(source, SourceKey.of(topics), ends::complete))
+                    .thenCombine(
+                            Stages.<Map<String, String>>of(tails -> leaders.compareTails(names, tails::complete)),
+                            (ends, differences) -> {
+                                onMetadata();
+                                statuses.forEach(Switchovers.this::requireQuiet);
+                                topics.forEach(topic -> requireEnds(topic, ends, expected));
+                                if (!differences.isEmpty()) {
+                                    throw unproven(Texts.named(
+                                            differences.keySet(), topic -> topic + " " + differences.get(topic)));
+                                }
+                                return expected;
+                            });
+        }
+
+        /** Forwards the writes again. It never fails, because a topic that stays closed is reopened later. */
+        CompletableFuture<Void> abandon() {
+            abandoned = true;
+            onMetadata();
+            return reopen();
+        }
     }
 
-    /** Every forwarded write has been copied back, so any other record on the source is a direct one. */
-    private CompletableFuture<Map<MirrorPartition, Long>> prove(
-            List<LocalTopic> topics,
-            List<String> forwarded,
-            List<ForwardStatus> statuses,
-            Map<MirrorPartition, Long> idleEnds) {
-        Map<MirrorPartition, Long> expected = new HashMap<>(idleEnds);
-        statuses.forEach(status -> expected.put(status.id(), status.mirroredEnd()));
-        return Stages.<Map<SourceKey, EndOffsets.End>>of(
-                        ends -> EndOffsets.read(source, SourceKey.of(topics), ends::complete))
-                .thenCombine(
-                        Stages.<Map<String, String>>of(tails -> leaders.compareTails(forwarded, tails::complete)),
-                        (ends, differences) -> {
-                            onMetadata();
-                            statuses.forEach(this::requireQuiet);
-                            topics.forEach(topic -> mirror.partitionsOf(topic).forEach(id -> {
-                                EndOffsets.End end = ends.get(SourceKey.of(topic, id.partition()));
-                                require(end.error() == null, id, end.error());
-                                require(
-                                        end.offset() == expected.getOrDefault(id, -1L),
-                                        id,
-                                        "the source has records that were not forwarded");
-                            }));
-                            if (!differences.isEmpty()) {
-                                throw unproven(Texts.named(
-                                        differences.keySet(), topic -> topic + " " + differences.get(topic)));
-                            }
-                            return expected;
-                        });
+    private void requireEnds(
+            LocalTopic topic, Map<SourceKey, EndOffsets.End> ends, Map<MirrorPartition, Long> expected) {
+        for (MirrorPartition id : mirror.partitionsOf(topic)) {
+            EndOffsets.End end = ends.get(SourceKey.of(topic, id.partition()));
+            require(end.error() == null, id, end.error());
+            require(
+                    end.offset() == expected.getOrDefault(id, -1L),
+                    id,
+                    "the source has records that were not forwarded");
+        }
     }
 
     private void requireQuiet(ForwardStatus status) {

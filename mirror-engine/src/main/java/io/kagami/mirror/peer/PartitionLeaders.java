@@ -162,6 +162,11 @@ public final class PartitionLeaders {
         return Math.max(minimumMs, allowanceMs() / 10);
     }
 
+    /** It completes on the loop, and never fails. */
+    public CompletableFuture<StatusSnapshot> statuses(Collection<String> topics) {
+        return Stages.of(result -> statuses(topics, result::complete));
+    }
+
     public void statuses(Collection<String> topics, Consumer<StatusSnapshot> then) {
         statuses(topics, 0, then);
     }

@@ -67,16 +67,16 @@ public final class GroupsAtStop {
     }
 
     /** Why each of the forwarded topics must not be drained yet. Its drain would start the waiting members at once. */
-    public void obstacles(List<String> topics, long drainStartedAtMs, Consumer<Map<String, String>> done) {
+    public void obstacles(List<String> topics, long drainStartedAtMs, Consumer<Map<String, Notice>> done) {
         Set<String> groups = groupsOf(topics);
         changelogs.verify(groups, moves.startOf(groups, topics), drainStartedAtMs, reasons -> {
-            Map<String, String> obstacles = new HashMap<>();
+            Map<String, Notice> obstacles = new HashMap<>();
             for (String topic : topics) {
                 if (!reasons.isEmpty() && isForwarded(topic)) {
                     Map<String, String> own = new TreeMap<>(reasons);
                     own.keySet().retainAll(groupsOf(List.of(topic)));
                     GroupMoves.notice(StatusCode.CHANGELOGS_INCOMPLETE, own)
-                            .ifPresent(notice -> obstacles.put(topic, notice.cause()));
+                            .ifPresent(notice -> obstacles.put(topic, notice));
                 }
             }
             done.accept(obstacles);

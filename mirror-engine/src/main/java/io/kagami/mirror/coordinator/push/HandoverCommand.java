@@ -15,7 +15,6 @@ import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -23,7 +22,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
@@ -66,7 +67,7 @@ final class HandoverCommand implements Runnable {
                                     ? preview(groups)
                                     : retainAhead()
                                             .thenCompose(retained -> decide(groups))
-                                            .thenCompose(decided -> awaitStandby()))
+                                            .thenRun(this::reportUnfinished))
                             .whenComplete((done, failure) -> release.run());
                 })
                 .whenComplete((done, failure) -> {
@@ -221,8 +222,11 @@ final class HandoverCommand implements Runnable {
     }
 
     private CompletableFuture<Void> decide(HandoverGroups groups) {
-        HandoverRun run = new HandoverRun(peers, stages, operation, open, groups);
-        return run.run(cancellation()).thenAccept(causes -> {
+        Set<String> decidedEarlier = new TreeSet<>(notices.keySet());
+        open.forEach(topic -> decidedEarlier.remove(topic.name()));
+        HandoverRun run =
+                new HandoverRun(peers, stages, operation, open, List.copyOf(decidedEarlier), groups, this::isStandby);
+        return run.start(cancellation()).thenAccept(causes -> {
             if (!causes.isEmpty()) {
                 refuseOpen(causes);
                 return;
@@ -252,23 +256,6 @@ final class HandoverCommand implements Runnable {
         PushResults.naming(StatusCode.HANDOVER_OLDER_RECORDS, partitions).forEach(notices.get(topic)::add);
     }
 
-    /** Waits for as long as topics keep finishing. */
-    private CompletableFuture<Void> awaitStandby() {
-        long finished = standbys();
-        if (finished == notices.size()) {
-            return completedFuture(null);
-        }
-        operation.advance(State.HANDING_OVER, (int) finished, notices.size());
-        return peers.await(MirrorOperation.IDLE_MS_MAX / 2, () -> standbys() > finished)
-                .thenCompose(more -> {
-                    if (more) {
-                        return awaitStandby();
-                    }
-                    reportUnfinished();
-                    return completedFuture(null);
-                });
-    }
-
     /** No topic is reported as handed over while another can still return to this cluster by {@code push --off --force}. */
     private void reportUnfinished() {
         Optional<String> pending = notices.keySet().stream()
@@ -285,9 +272,5 @@ final class HandoverCommand implements Runnable {
                 refusals.add(PushResults.refused(name, StatusCode.HANDOVER_AWAITS_TOPIC.of(pending.get())));
             }
         }
-    }
-
-    private long standbys() {
-        return notices.keySet().stream().filter(this::isStandby).count();
     }
 }
