@@ -236,7 +236,13 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
     private void requireUnchanged() {
         if (operation.hasEnded()
                 || peers.mirror().leadership().coordinatorTerm(peers.mirror().name()) != peers.term()
-                || !peers.mirror().cluster().topic(local.name()).equals(Optional.of(local))) {
+                || peers.mirror()
+                        .cluster()
+                        .topic(local.name())
+                        .filter(now -> now.topicId().equals(local.topicId())
+                                && now.partitions() == local.partitions()
+                                && now.desiredIndex() == local.desiredIndex())
+                        .isEmpty()) {
             throw new Halt(StatusCode.SUPERSEDED.of());
         }
     }
