@@ -15,7 +15,7 @@ import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Metadata of every version, asked so that no topic is ever created by asking; pure. */
-final class MetadataExchange {
+public final class MetadataExchange {
     static final short KEY = 3;
 
     /** Before it the broker creates the topics it is asked for whenever its configuration lets it. */
@@ -40,11 +40,16 @@ final class MetadataExchange {
         if (topics == null || version < NO_CREATE_FROM) {
             return request.setTopics(version < NONE_IS_EMPTY_FROM ? new ArrayList<>() : null);
         }
-        List<MetadataRequestTopic> names = new ArrayList<>(topics.size());
-        for (String name : new HashSet<>(topics)) {
-            names.add(new MetadataRequestTopic().setName(name));
-        }
-        return request.setTopics(names);
+        return named(new HashSet<>(topics));
+    }
+
+    /** Needs version 4 or later. */
+    public static MetadataRequestData named(Collection<String> topics) {
+        return new MetadataRequestData()
+                .setAllowAutoTopicCreation(false)
+                .setTopics(topics.stream()
+                        .map(name -> new MetadataRequestTopic().setName(name))
+                        .toList());
     }
 
     /** @throws RuntimeException when the answer is an error or too large */

@@ -1,0 +1,117 @@
+package io.kagami.protocol.client.admin;
+
+import io.kagami.protocol.ApiVersionsAnswer;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclFilter;
+import io.kagami.protocol.acl.AclMessages;
+import io.kagami.protocol.security.ScramCredentials;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
+import org.apache.kafka.common.message.CreateAclsRequestData;
+import org.apache.kafka.common.message.CreateAclsResponseData;
+import org.apache.kafka.common.message.DeleteAclsRequestData;
+import org.apache.kafka.common.message.DeleteAclsResponseData;
+import org.apache.kafka.common.message.DescribeAclsRequestData;
+import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
+import org.apache.kafka.common.resource.PatternType;
+
+/** Lists and changes ACLs, and lists SCRAM users. */
+public final class SecurityCalls {
+    /** The level of 4.4-IV1, from which Kafka accepts CIDR ranges in ACLs (KIP-1276). */
+    private static final short CIDR_METADATA_VERSION = 32;
+
+    private SecurityCalls() {}
+
+    /** @param type a resource type, or {@link AclFilter#ANY_TYPE} */
+    public static Call<Result<AclMessages.Listing>> describeAcls(byte type) {
+        DescribeAclsRequestData request = new DescribeAclsRequestData()
+                .setResourceTypeFilter(type)
+                .setResourceNameFilter(null)
+                .setPatternTypeFilter(PatternType.ANY.code())
+                .setPrincipalFilter(null)
+                .setHostFilter(null)
+                .setOperation(AclOperation.ANY.code())
+                .setPermissionType(AclPermissionType.ANY.code());
+        return Call.of(
+                request,
+                DescribeAclsResponseData.class,
+                response ->
+                        Result.of(response.errorCode(), response.errorMessage(), () -> AclMessages.listing(response)));
+    }
+
+    /** The results are in the order of the ACLs. */
+    public static Call<List<Result<Void>>> createAcls(List<Acl> acls) {
+        CreateAclsRequestData request = new CreateAclsRequestData()
+                .setCreations(acls.stream().map(AclMessages::creation).toList());
+        return Call.of(
+                request,
+                CreateAclsResponseData.class,
+                response -> inOrder(
+                        acls.size(), response.results(), row -> Result.status(row.errorCode(), row.errorMessage())));
+    }
+
+    /** Returns whether each ACL existed, in their order. */
+    public static Call<List<Result<Boolean>>> deleteAcls(List<Acl> acls) {
+        DeleteAclsRequestData request = new DeleteAclsRequestData()
+                .setFilters(acls.stream().map(AclMessages::deletion).toList());
+        return Call.of(
+                request,
+                DeleteAclsResponseData.class,
+                response -> inOrder(
+                        acls.size(),
+                        response.filterResults(),
+                        row -> Result.of(row.errorCode(), row.errorMessage(), () -> !row.matchingAcls()
+                                .isEmpty())));
+    }
+
+    private static <R, V> List<Result<V>> inOrder(int requested, List<R> rows, Function<R, Result<V>> read) {
+        return IntStream.range(0, requested)
+                .mapToObj(index -> index < rows.size() ? read.apply(rows.get(index)) : Result.<V>omitted())
+                .toList();
+    }
+
+    /** Whether the host of an ACL can be a CIDR range. The features come from a new ApiVersions request, because they change without a reconnect. */
+    public static Call<Result<Boolean>> acceptsCidrRanges() {
+        ApiVersionsRequestData request = new ApiVersionsRequestData()
+                .setClientSoftwareName(ApiVersionsAnswer.KAGAMI)
+                .setClientSoftwareVersion("1");
+        return Call.of(
+                request,
+                ApiVersionsResponseData.class,
+                response -> Result.of(response.errorCode(), null, () -> {
+                    FinalizedFeatureKey metadata = response.finalizedFeatures().find("metadata.version");
+                    return ApiVersionsAnswer.namesKagami(response)
+                            || (metadata != null && metadata.maxVersionLevel() >= CIDR_METADATA_VERSION);
+                }));
+    }
+
+    /** Returns the names of each user's mechanisms, without those that this release does not know. */
+    public static Call<Result<Map<String, List<String>>>> scramUsers() {
+        DescribeUserScramCredentialsRequestData request = new DescribeUserScramCredentialsRequestData().setUsers(null);
+        return Call.of(
+                request,
+                DescribeUserScramCredentialsResponseData.class,
+                response -> Result.of(response.errorCode(), response.errorMessage(), () -> mechanisms(response)));
+    }
+
+    private static Map<String, List<String>> mechanisms(DescribeUserScramCredentialsResponseData response) {
+        Map<String, List<String>> users = new LinkedHashMap<>();
+        response.results()
+                .forEach(user -> users.put(
+                        user.user(),
+                        user.credentialInfos().stream()
+                                .flatMap(info -> ScramCredentials.mechanismName(info.mechanism()).stream())
+                                .toList()));
+        return users;
+    }
+}
