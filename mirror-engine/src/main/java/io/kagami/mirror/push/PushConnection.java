@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
@@ -212,9 +211,8 @@ final class PushConnection {
         }
         CompletableFuture<WriteTxnMarkersResponseData> written = send(request, WriteTxnMarkersResponseData.class);
         List<At> partitions = runs.stream().map(each -> each.writer().at()).toList();
-        CompletableFuture<ListOffsetsResponseData> ends = send(
-                context.logs().request(partitions, TargetLogs.Bound.HIGH_WATERMARK), ListOffsetsResponseData.class);
-        return written.thenCombine(ends.thenApply(TargetLogs::offsets), (response, endOffsets) -> {
+        CompletableFuture<Function<At, Long>> ends = context.logs().highWatermarks(opened.join(), partitions);
+        return written.thenCombine(ends, (response, endOffsets) -> {
             Map<At, Short> errors = new HashMap<>();
             response.markers().forEach(marker -> marker.topics().forEach(topic -> topic.partitions()
                     .forEach(each -> errors.put(new At(topic.name(), each.partitionIndex()), each.errorCode()))));

@@ -5,6 +5,7 @@ import io.kagami.mirror.Windows;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.status.TargetLog;
+import io.kagami.protocol.client.Connection;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -120,7 +121,13 @@ public final class TargetLogs {
                 .thenApply(TargetLogs::offsets);
     }
 
-    public ListOffsetsRequestData request(List<At> partitions, Bound bound) {
+    public CompletableFuture<Function<At, Long>> highWatermarks(Connection connection, List<At> partitions) {
+        return client.response(
+                        connection.send(request(partitions, Bound.HIGH_WATERMARK)), ListOffsetsResponseData.class)
+                .thenApply(TargetLogs::offsets);
+    }
+
+    private ListOffsetsRequestData request(List<At> partitions, Bound bound) {
         ListOffsetsRequestData request =
                 new ListOffsetsRequestData().setReplicaId(bound.replicaId).setIsolationLevel((byte) bound.isolation);
         byTopic(partitions).forEach((topic, numbers) -> request.topics()
