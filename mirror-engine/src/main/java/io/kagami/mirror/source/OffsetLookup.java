@@ -1,30 +1,25 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
-import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.client.admin.AdminDriver.Batch;
+import io.kagami.protocol.client.admin.AdminDriver.Job;
+import io.kagami.protocol.client.admin.Limits;
+import io.kagami.protocol.client.admin.OffsetCalls;
+import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.status.StatusCode;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.ListOffsetsRequestData;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
-import org.apache.kafka.common.message.ListOffsetsResponseData;
-import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
-import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
-import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopic;
-import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderTopicCollection;
-import org.apache.kafka.common.message.OffsetForLeaderEpochResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -32,8 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
  * on the mirror's loop only.
  */
 public final class OffsetLookup {
-    private static final int PARTITIONS_PER_REQUEST = 500;
-    private static final long EARLIEST = -2;
+    private static final Limits<TopicPartition> LIMITS = Limits.keys(500);
     private static final long INTERVAL_MS = 50;
 
     private final SourceCluster source;
@@ -78,135 +72,73 @@ public final class OffsetLookup {
         requested.add(request);
     }
 
-    private void flush(List<Request> batch) {
-        Map<Integer, List<Request>> byNode = new HashMap<>();
-        Set<TopicPartition> named = new HashSet<>();
-        for (Request q : batch) {
-            if (named.add(new TopicPartition(q.topic(), q.partition()))) {
-                byNode.computeIfAbsent(source.leader(q.topic(), q.partition()).node(), n -> new ArrayList<>())
-                        .add(q);
-            } else {
-                requested.add(q); // Kafka rejects a partition that one request names twice.
+    private void flush(List<Request> queued) {
+        Map<TopicPartition, Request> lookups = new LinkedHashMap<>();
+        for (Request lookup : queued) {
+            if (lookups.putIfAbsent(new TopicPartition(lookup.topic(), lookup.partition()), lookup) != null) {
+                requested.add(lookup); // Kafka rejects a partition that one request names twice.
             }
         }
-        for (Map.Entry<Integer, List<Request>> e : byNode.entrySet()) {
-            List<Request> all = e.getValue();
-            for (int from = 0; from < all.size(); from += PARTITIONS_PER_REQUEST) {
-                List<Request> some = all.subList(from, Math.min(all.size(), from + PARTITIONS_PER_REQUEST));
-                if (e.getKey() < 0) {
-                    some.forEach(q -> q.then()
-                            .accept(failed(Errors.LEADER_NOT_AVAILABLE, "the partition has no leader on the source")));
-                } else {
-                    requestStarts(e.getKey(), some);
-                }
-            }
-        }
+        source.toLeaders(
+                lookups.keySet(),
+                new Job<>(
+                        LIMITS,
+                        batch -> lookUp(
+                                batch, partition -> lookups.get(partition).lastEpoch()),
+                        results -> results.forEach((partition, result) -> lookups.get(partition)
+                                .then()
+                                .accept(result.ok() ? result.value() : failed(result, "ListOffsets"))),
+                        () -> {}));
     }
 
-    private void requestStarts(int node, List<Request> lookups) {
-        Map<String, ListOffsetsTopic> topics = new HashMap<>();
-        for (Request q : lookups) {
-            topics.computeIfAbsent(q.topic(), name -> new ListOffsetsTopic().setName(name))
-                    .partitions()
-                    .add(new ListOffsetsPartition()
-                            .setPartitionIndex(q.partition())
-                            .setCurrentLeaderEpoch(source.fencingEpoch(q.topic(), q.partition()))
-                            .setTimestamp(EARLIEST));
-        }
-        ListOffsetsRequestData request =
-                new ListOffsetsRequestData().setReplicaId(-1).setTopics(new ArrayList<>(topics.values()));
-        source.send(
-                node,
-                request,
-                reply -> onStarts(node, lookups, reply),
-                failure -> failAll(lookups, Texts.reason(failure)));
-    }
-
-    private void onStarts(int node, List<Request> lookups, Reply reply) {
-        Map<String, Map<Integer, ListOffsetsResponseData.ListOffsetsPartitionResponse>> responses = new HashMap<>();
-        try (reply) {
-            ListOffsetsResponseData body = (ListOffsetsResponseData) reply.body();
-            body.topics().forEach(t -> t.partitions().forEach(p -> responses
-                    .computeIfAbsent(t.name(), n -> new HashMap<>())
-                    .put(p.partitionIndex(), p)));
-        }
-        Map<Request, Long> starts = new HashMap<>();
-        List<Request> withEpoch = new ArrayList<>();
-        for (Request q : lookups) {
-            var response = responses.getOrDefault(q.topic(), Map.of()).get(q.partition());
-            if (response == null || response.errorCode() != 0) {
-                q.then().accept(failed(code(response, a -> a.errorCode()), "ListOffsets"));
-            } else if (q.lastEpoch() < 0) {
-                q.then().accept(new Response(null, null, response.offset(), null));
-            } else {
-                starts.put(q, response.offset());
-                withEpoch.add(q);
-            }
-        }
-        if (!withEpoch.isEmpty()) {
-            requestEpochs(node, withEpoch, starts);
-        }
-    }
-
-    private void requestEpochs(int node, List<Request> lookups, Map<Request, Long> starts) {
-        OffsetForLeaderTopicCollection topics = new OffsetForLeaderTopicCollection();
-        for (Request q : lookups) {
-            OffsetForLeaderTopic topic = topics.find(q.topic());
-            if (topic == null) {
-                topic = new OffsetForLeaderTopic().setTopic(q.topic());
-                topics.add(topic);
-            }
-            topic.partitions()
-                    .add(new OffsetForLeaderPartition()
-                            .setPartition(q.partition())
-                            .setCurrentLeaderEpoch(source.fencingEpoch(q.topic(), q.partition()))
-                            .setLeaderEpoch(q.lastEpoch()));
-        }
-        source.send(
-                node,
-                new OffsetForLeaderEpochRequestData().setReplicaId(-1).setTopics(topics),
-                reply -> onEpochs(lookups, starts, reply),
-                failure -> {
-                    if (failure instanceof UnsupportedApi) {
-                        lookups.forEach(q -> q.then().accept(new Response(null, null, starts.get(q), null)));
-                    } else {
-                        failAll(lookups, Texts.reason(failure));
-                    }
+    private CompletableFuture<Map<TopicPartition, Result<Response>>> lookUp(
+            Batch<TopicPartition> batch, ToIntFunction<TopicPartition> lastEpoch) {
+        return batch.send(source.listOffsets(batch.keys(), OffsetQuery.LOG_START))
+                .thenCompose(starts -> {
+                    List<TopicPartition> withEpoch = batch.keys().stream()
+                            .filter(partition -> starts.get(partition).ok() && lastEpoch.applyAsInt(partition) >= 0)
+                            .toList();
+                    return epochEnds(batch, withEpoch, lastEpoch).thenApply(ends -> {
+                        Map<TopicPartition, Result<Response>> responses = new HashMap<>();
+                        starts.forEach((partition, start) ->
+                                responses.put(partition, Result.of(response(start, ends.get(partition)))));
+                        return responses;
+                    });
                 });
     }
 
-    private void onEpochs(List<Request> lookups, Map<Request, Long> starts, Reply reply) {
-        Map<String, Map<Integer, OffsetForLeaderEpochResponseData.EpochEndOffset>> responses = new HashMap<>();
-        try (reply) {
-            OffsetForLeaderEpochResponseData body = (OffsetForLeaderEpochResponseData) reply.body();
-            body.topics().forEach(t -> t.partitions().forEach(p -> responses
-                    .computeIfAbsent(t.topic(), n -> new HashMap<>())
-                    .put(p.partition(), p)));
+    private CompletableFuture<Map<TopicPartition, Result<OffsetCalls.EpochEnd>>> epochEnds(
+            Batch<TopicPartition> batch, List<TopicPartition> partitions, ToIntFunction<TopicPartition> lastEpoch) {
+        return partitions.isEmpty()
+                ? CompletableFuture.completedFuture(Map.of())
+                : batch.send(OffsetCalls.epochEnds(partitions, lastEpoch, source::fencingEpoch))
+                        .exceptionally(failure -> partitions.stream()
+                                .collect(
+                                        Collectors.toMap(partition -> partition, partition -> Result.failed(failure))));
+    }
+
+    /** @param end null if it was not requested */
+    private static Response response(Result<Long> start, Result<OffsetCalls.EpochEnd> end) {
+        if (!start.ok()) {
+            return failed(start, "ListOffsets");
         }
-        for (Request q : lookups) {
-            var response = responses.getOrDefault(q.topic(), Map.of()).get(q.partition());
-            Errors error = code(response, a -> a.errorCode());
-            if (error == Errors.CLUSTER_AUTHORIZATION_FAILED || error == Errors.UNSUPPORTED_VERSION) {
-                q.then().accept(new Response(null, null, starts.get(q), null));
-            } else if (error != Errors.NONE) {
-                q.then().accept(failed(error, "OffsetForLeaderEpoch"));
-            } else {
-                EpochAnswer end = new EpochAnswer(response.leaderEpoch(), response.endOffset());
-                q.then().accept(new Response(null, null, starts.get(q), end));
-            }
+        if (end == null
+                || end.failure() instanceof UnsupportedApi
+                || end.error() == Errors.CLUSTER_AUTHORIZATION_FAILED
+                || end.error() == Errors.UNSUPPORTED_VERSION) {
+            return new Response(null, null, start.value(), null);
         }
+        return end.ok()
+                ? new Response(
+                        null,
+                        null,
+                        start.value(),
+                        new EpochAnswer(end.value().leaderEpoch(), end.value().endOffset()))
+                : failed(end, "OffsetForLeaderEpoch");
     }
 
-    private static <T> Errors code(T response, ToIntFunction<T> errorCode) {
-        return response == null ? Errors.UNKNOWN_SERVER_ERROR : Errors.forCode((short) errorCode.applyAsInt(response));
-    }
-
-    private static Response failed(Errors error, String what) {
-        return new Response(error, what + ": " + error.name(), -1, null);
-    }
-
-    private static void failAll(List<Request> lookups, String text) {
-        Response response = new Response(Errors.NETWORK_EXCEPTION, text, -1, null);
-        lookups.forEach(q -> q.then().accept(response));
+    private static Response failed(Result<?> result, String api) {
+        String text = result.failure() == null ? api + ": " + result.reason() : SourceFaults.reason(result);
+        return new Response(result.error(), text, -1, null);
     }
 }

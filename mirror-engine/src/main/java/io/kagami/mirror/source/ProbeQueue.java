@@ -3,6 +3,9 @@ package io.kagami.mirror.source;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.client.admin.OffsetCalls;
+import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.records.RecordSlices;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -11,12 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
-import org.apache.kafka.common.message.ListOffsetsRequestData;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
-import org.apache.kafka.common.message.ListOffsetsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -30,9 +30,6 @@ public final class ProbeQueue {
     private static final long THROTTLED_MS_MAX = 30_000;
     /** The fetch wait of each attempt. The first is 0 because a read at the high watermark would block the connection for that long. */
     private static final List<Integer> WAITS_MS = List.of(0, 2_000, 10_000);
-
-    /** The ListOffsets timestamp of the first offset that is not in tiered storage only (KIP-405). */
-    private static final long EARLIEST_LOCAL = -4;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -188,26 +185,13 @@ public final class ProbeQueue {
 
         /** Compaction and a truncation can leave a log without batches below its end. An empty response proves that only for offsets on the leader's own disk. */
         private void checkForHole(Read read) {
-            ListOffsetsPartition partition = new ListOffsetsPartition()
-                    .setPartitionIndex(read.key().partition())
-                    .setCurrentLeaderEpoch(read.leaderEpoch())
-                    .setTimestamp(EARLIEST_LOCAL);
+            TopicPartition partition = read.key().topicPartition();
             source.send(
                     node,
-                    new ListOffsetsRequestData()
-                            .setReplicaId(-1)
-                            .setTopics(List.of(new ListOffsetsTopic()
-                                    .setName(read.key().topic())
-                                    .setPartitions(List.of(partition)))),
-                    reply -> {
-                        boolean local;
-                        try (reply) {
-                            local = ((ListOffsetsResponseData) reply.body())
-                                    .topics().stream()
-                                            .flatMap(topic -> topic.partitions().stream())
-                                            .anyMatch(row -> row.errorCode() == 0 && row.offset() <= read.offset());
-                        }
-                        if (local) {
+                    OffsetCalls.list(List.of(partition), OffsetQuery.LOCAL_LOG_START, same -> read.leaderEpoch()),
+                    results -> {
+                        Result<Long> localStart = results.get(partition);
+                        if (localStart.ok() && localStart.value() <= read.offset()) {
                             read.ok().accept(new PartitionData().setHighWatermark(read.offset() + 1));
                         } else {
                             read.failEmpty();

@@ -4,6 +4,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.source.SourceSizes.Sizes;
+import io.kagami.protocol.client.admin.OffsetQuery;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -38,12 +39,14 @@ public final class RemoteSizes {
                         .mapToObj(partition -> new SourceKey(topic, source.topicId(topic), partition)))
                 .toList();
         // In this order, retention between the requests does not look like a remote tier.
-        EndOffsets.readLocalStarts(
+        EndOffsets.read(
                 source,
                 keys,
-                localStarts -> EndOffsets.readStarts(
+                OffsetQuery.LOCAL_LOG_START,
+                localStarts -> EndOffsets.read(
                         source,
                         keys,
+                        OffsetQuery.LOG_START,
                         starts -> EndOffsets.read(
                                 source, keys, ends -> done.accept(estimate(local, starts, localStarts, ends)))));
     }

@@ -1,6 +1,7 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -14,6 +15,13 @@ import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnusableListing;
+import io.kagami.protocol.client.admin.AdminDriver;
+import io.kagami.protocol.client.admin.AdminDriver.Job;
+import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.Endpoint;
+import io.kagami.protocol.client.admin.OffsetCalls;
+import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
@@ -26,9 +34,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.FetchResponseData.NodeEndpoint;
@@ -56,6 +66,7 @@ public final class SourceCluster {
 
     private final SourceFaults faults = new SourceFaults();
 
+    private final AdminDriver driver;
     private final ProbeQueue probes;
     private final OffsetLookup offsets;
     private final SourceMirrors mirrors;
@@ -93,6 +104,7 @@ public final class SourceCluster {
         this.mirror = mirror;
         this.client = client;
         this.pinned = pinned != null ? pinned : mirror.config().expectedClusterId();
+        this.driver = new AdminDriver(new LoopBrokers(), mirror.executor()::post);
         this.probes = new ProbeQueue(mirror, this);
         this.offsets = new OffsetLookup(mirror, this);
         this.mirrors = new SourceMirrors(mirror, this);
@@ -375,6 +387,10 @@ public final class SourceCluster {
         return fencingEpoch(leader(topic, partition).epoch());
     }
 
+    int fencingEpoch(TopicPartition partition) {
+        return fencingEpoch(partition.topic(), partition.partition());
+    }
+
     /** A leader named a preferred read replica instead of returning records. Only a leader knows the current end offset, so it is not followed. */
     public void onRedirect() {
         redirects = true;
@@ -489,16 +505,65 @@ public final class SourceCluster {
         return true;
     }
 
-    void send(int node, ApiMessage request, Consumer<Reply> ok, Consumer<Throwable> failed) {
-        send(node, request, Short.MAX_VALUE, ok, failed);
+    AdminDriver driver() {
+        return driver;
+    }
+
+    /** Sends the job to the leaders of the last metadata. */
+    <V> void toLeaders(Collection<TopicPartition> partitions, Job<TopicPartition, V> job) {
+        driver.toLeaders(
+                partitions,
+                partition -> leader(partition.topic(), partition.partition()).node(),
+                job);
+    }
+
+    Call<Map<TopicPartition, Result<Long>>> listOffsets(Collection<TopicPartition> partitions, OffsetQuery query) {
+        return OffsetCalls.list(partitions, query, this::fencingEpoch);
+    }
+
+    /** Uses the current client for each request, and completes its futures on the loop. */
+    private final class LoopBrokers implements AdminDriver.Brokers {
+        @Override
+        public Endpoint broker(int id) {
+            return (request, versionMax) ->
+                    Stages.of(reply -> send(id, request, versionMax, reply::complete, reply::completeExceptionally));
+        }
+
+        @Override
+        public Endpoint anyBroker() {
+            return (request, versionMax) -> Stages.of(reply -> onAnyBroker(
+                    Endpoint.anyOf(client).send(request, versionMax), reply::complete, reply::completeExceptionally));
+        }
+
+        @Override
+        public CompletableFuture<Node> coordinator(String group) {
+            return SourceCluster.this.coordinator(group);
+        }
+    }
+
+    CompletableFuture<Node> coordinator(String group) {
+        return Stages.of(node ->
+                mirror.onLoop(client.coordinator((byte) 0, group), node::complete, node::completeExceptionally));
+    }
+
+    <R> void send(int node, Call<R> call, Consumer<R> ok, Consumer<Throwable> failed) {
+        onBroker(node, call.sendTo(Endpoint.of(client, node)), ok, failed);
     }
 
     void send(int node, ApiMessage request, int versionMax, Consumer<Reply> ok, Consumer<Throwable> failed) {
         onBroker(node, client.send(node, request, versionMax), ok, failed);
     }
 
+    <R> void sendToAny(Call<R> call, Consumer<R> ok, Consumer<Throwable> failed) {
+        onAnyBroker(call.sendTo(Endpoint.anyOf(client)), ok, failed);
+    }
+
     void sendToAny(ApiMessage request, Consumer<Reply> ok, Consumer<Throwable> failed) {
-        mirror.onLoop(client.sendToAny(request), ok, failure -> failed.accept(ofSource(failure)));
+        onAnyBroker(client.sendToAny(request), ok, failed);
+    }
+
+    private <T> void onAnyBroker(CompletionStage<T> stage, Consumer<T> ok, Consumer<Throwable> failed) {
+        mirror.onLoop(stage, ok, failure -> failed.accept(ofSource(failure)));
     }
 
     public void connect(int node, Consumer<Connection> ok, Consumer<Throwable> failed) {

@@ -1,44 +1,39 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.EffectiveConfigs;
 import io.kagami.mirror.core.StartOffsets;
-import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.admin.AdminDriver.Job;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.Limits;
+import io.kagami.protocol.client.admin.Result;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
 import java.util.function.Consumer;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Reads the effective configs of source topics in batches, and remembers the last result for each. Used on the mirror's loop only. */
 public final class SourceConfigs {
-    private static final byte TOPIC = 2;
-    private static final byte DYNAMIC_TOPIC_CONFIG = 1;
-    private static final int TOPICS_PER_REQUEST = 200;
+    private static final Limits<String> LIMITS = Limits.<String>keys(200).inFlight(1, 1);
     /** A topic is read before it is created, so a result is kept this long without a destination topic. */
     private static final long UNUSED_KEPT_MS = 60_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final Map<String, Result> results = new HashMap<>();
+    private final Map<String, LastRead> results = new HashMap<>();
 
     /** Consecutive topics usually have equal configs, and then share one instance. */
     private EffectiveConfigs previous;
 
-    private record Result(Optional<EffectiveConfigs> configs, StartOffsets starts, boolean denied, long atMs) {}
+    private record LastRead(Optional<EffectiveConfigs> configs, StartOffsets starts, boolean denied, long atMs) {}
 
     /**
      * The outcome of one read.
@@ -70,18 +65,18 @@ public final class SourceConfigs {
 
     /** Empty if the topic has not been read since the broker started. */
     public Optional<EffectiveConfigs> last(String topic) {
-        return Optional.ofNullable(results.get(topic)).flatMap(Result::configs);
+        return Optional.ofNullable(results.get(topic)).flatMap(LastRead::configs);
     }
 
     /** What the source has left out, if the topic there began as a mirror topic with a start position. As of the last read. */
     public StartOffsets startOffsets(String topic) {
-        Result result = results.get(topic);
+        LastRead result = results.get(topic);
         return result == null ? StartOffsets.NONE : result.starts();
     }
 
     /** Whether the last response for the topic was an authorization failure. */
     public boolean isDenied(String topic) {
-        Result result = results.get(topic);
+        LastRead result = results.get(topic);
         return result != null && result.denied();
     }
 
@@ -95,64 +90,45 @@ public final class SourceConfigs {
 
     /** {@code done} runs once, also when the source refuses. */
     public void read(List<String> topics, Consumer<Found> done) {
-        readFrom(topics, 0, new Found(new TreeMap<>(), new ArrayList<>()), done);
+        Found found = new Found(new TreeMap<>(), new ArrayList<>());
+        Set<Problem> failures = new LinkedHashSet<>();
+        source.driver()
+                .toAnyBroker(
+                        topics,
+                        new Job<>(
+                                LIMITS,
+                                batch -> batch.send(ConfigCalls.describe(ConfigCalls.TOPIC, batch.keys(), null)),
+                                batch -> batch.forEach((topic, result) -> {
+                                    if (result.failure() == null) {
+                                        accept(topic, result, found);
+                                    } else {
+                                        failures.add(unreadable(result.isOmitted() ? topic : null, result.reason()));
+                                    }
+                                }),
+                                () -> {
+                                    found.problems().addAll(failures);
+                                    done.accept(found);
+                                }));
     }
 
-    private void readFrom(List<String> topics, int from, Found found, Consumer<Found> done) {
-        if (from >= topics.size()) {
-            done.accept(found);
-            return;
-        }
-        int to = Math.min(topics.size(), from + TOPICS_PER_REQUEST);
-        List<DescribeConfigsResource> resources = new ArrayList<>();
-        for (String topic : topics.subList(from, to)) {
-            resources.add(new DescribeConfigsResource()
-                    .setResourceType(TOPIC)
-                    .setResourceName(topic)
-                    .setConfigurationKeys(null));
-        }
-        source.sendToAny(
-                new DescribeConfigsRequestData().setResources(resources),
-                reply -> {
-                    accept(topics.subList(from, to), reply, found);
-                    readFrom(topics, to, found, done);
-                },
-                failure -> {
-                    found.problems().add(unreadable(null, Texts.reason(failure)));
-                    done.accept(found);
-                });
-    }
-
-    private void accept(List<String> requested, Reply reply, Found found) {
-        Set<String> missing = new TreeSet<>(requested);
-        try (reply) {
-            for (DescribeConfigsResult result : ((DescribeConfigsResponseData) reply.body()).results()) {
-                if (missing.remove(result.resourceName())) {
-                    accept(result, found);
-                }
-            }
-        }
-        missing.forEach(topic -> found.problems().add(unreadable(topic, "the response omits the topic")));
-    }
-
-    private void accept(DescribeConfigsResult result, Found found) {
-        String topic = result.resourceName();
-        Errors error = Errors.forCode(result.errorCode());
+    private void accept(String topic, Result<List<ConfigEntry>> result, Found found) {
+        Errors error = result.error();
         source.faults().onResponse(AclOperation.DESCRIBE_CONFIGS, topic, result.errorCode());
         long nowMs = mirror.executor().elapsedMs();
         if (error == Errors.NONE) {
-            EffectiveConfigs read = configsOf(result);
+            Map<String, String> values = ConfigEntry.values(result.value());
+            EffectiveConfigs read = EffectiveConfigs.of(values, ConfigEntry.topicOverrides(result.value()));
             EffectiveConfigs configs = read.equals(previous) ? previous : read;
             previous = configs;
             found.configs().put(topic, configs);
-            results.put(topic, new Result(Optional.of(configs), startOffsetsOf(result), false, nowMs));
+            results.put(topic, new LastRead(Optional.of(configs), StartOffsets.of(values), false, nowMs));
         } else {
             found.problems()
                     .add(new Problem(
                             topic, unreadable(topic, error.name()).text(), error == Errors.UNKNOWN_TOPIC_OR_PARTITION));
             results.put(
                     topic,
-                    new Result(last(topic), startOffsets(topic), error == Errors.TOPIC_AUTHORIZATION_FAILED, nowMs));
+                    new LastRead(last(topic), startOffsets(topic), error == Errors.TOPIC_AUTHORIZATION_FAILED, nowMs));
         }
     }
 
@@ -161,27 +137,5 @@ public final class SourceConfigs {
                 topic,
                 "the source's topic configs cannot be read (" + reason
                         + "); the destination keeps its current configs");
-    }
-
-    private static StartOffsets startOffsetsOf(DescribeConfigsResult result) {
-        return result.configs().stream()
-                .filter(config -> config.name().equals(StartOffsets.CONFIG) && config.value() != null)
-                .findFirst()
-                .map(config -> StartOffsets.of(Map.of(config.name(), config.value())))
-                .orElse(StartOffsets.NONE);
-    }
-
-    private static EffectiveConfigs configsOf(DescribeConfigsResult result) {
-        Map<String, String> values = new HashMap<>();
-        Set<String> overridden = new HashSet<>();
-        for (DescribeConfigsResourceResult config : result.configs()) {
-            if (config.value() != null && !config.isSensitive()) {
-                values.put(config.name(), config.value());
-                if (config.configSource() == DYNAMIC_TOPIC_CONFIG) {
-                    overridden.add(config.name());
-                }
-            }
-        }
-        return EffectiveConfigs.of(values, overridden);
     }
 }

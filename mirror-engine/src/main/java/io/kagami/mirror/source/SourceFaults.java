@@ -2,6 +2,7 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.Texts;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -54,6 +55,13 @@ public final class SourceFaults {
     public static Notice missingAcl(AclOperation operation, String resourceType, Collection<String> names) {
         List<String> sorted = names.stream().sorted().map(Printable::of).toList();
         return StatusCode.MISSING_ACL.of(operation, resourceType, Texts.some(sorted));
+    }
+
+    /** Why the source has no result for a partition. An operator would otherwise look for the leader on the destination. */
+    static String reason(Result<?> result) {
+        return result.error() == Errors.LEADER_NOT_AVAILABLE
+                ? "the partition has no leader on the source"
+                : result.reason();
     }
 
     void connectFailed(int broker, String reason, long nowMs) {

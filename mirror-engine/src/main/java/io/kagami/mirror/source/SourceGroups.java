@@ -10,7 +10,11 @@ import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Node;
-import java.util.ArrayList;
+import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.GroupCalls;
+import io.kagami.protocol.client.admin.GroupOffsetCalls;
+import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
+import io.kagami.protocol.client.admin.Result;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -21,17 +25,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import java.util.function.BiFunction;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.common.message.ListGroupsRequestData;
-import org.apache.kafka.common.message.ListGroupsResponseData;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
-import org.apache.kafka.common.message.OffsetFetchRequestData;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopic;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestTopics;
-import org.apache.kafka.common.message.OffsetFetchResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -40,13 +37,6 @@ import org.apache.kafka.common.protocol.Errors;
  * deleted or hidden by a missing ACL. Used on the mirror's loop only.
  */
 public final class SourceGroups {
-    private static final short OFFSET_FETCH = 9;
-    private static final int REQUIRE_STABLE_FROM = 7;
-    /** From this version on one request asks for many groups. */
-    private static final int MANY_GROUPS_FROM = 8;
-    /** Later versions name topics by id, which not every source has. */
-    private static final int OFFSET_FETCH_MAX = 9;
-
     private static final int GROUPS_PER_REQUEST = 50;
     private static final int GROUPS_IN_FLIGHT = 500;
     private static final int REQUESTS_IN_FLIGHT = 100;
@@ -187,11 +177,9 @@ public final class SourceGroups {
     private void list(int node, Runnable next) {
         listed.put(node, new TreeSet<>());
         executor.onComplete(
-                connections.get(node).send(new ListGroupsRequestData()),
-                reply -> {
-                    try (reply) {
-                        onListed(node, (ListGroupsResponseData) reply.body());
-                    }
+                GroupCalls.list().sendTo(connections.get(node)::send),
+                listing -> {
+                    onListed(node, listing);
                     next.run();
                 },
                 failure -> {
@@ -200,11 +188,11 @@ public final class SourceGroups {
                 });
     }
 
-    private void onListed(int node, ListGroupsResponseData body) {
-        if (body.errorCode() != 0) {
-            notListed(node, Errors.forCode(body.errorCode()).name());
+    private void onListed(int node, GroupCalls.Listing listing) {
+        if (listing.error() != Errors.NONE) {
+            notListed(node, listing.error().name());
         }
-        for (ListedGroup group : body.groups()) {
+        for (ListedGroup group : listing.groups()) {
             if (!query.selected().matches(group.groupId())) {
                 continue;
             }
@@ -241,7 +229,7 @@ public final class SourceGroups {
 
     private void fetch(Connection connection, Collection<String> groups, Runnable done) {
         source.onGroupCoordinator(connection);
-        int version = Math.min(connection.version(OFFSET_FETCH).orElse(0), OFFSET_FETCH_MAX);
+        int version = connection.version(ApiKeys.OFFSET_FETCH.id).orElse(0);
         int perRequest = groupsPerRequest(version);
         Windows.run(
                 Windows.split(unresolved(groups), GROUPS_IN_FLIGHT),
@@ -259,7 +247,7 @@ public final class SourceGroups {
     }
 
     private int groupsPerRequest(int version) {
-        if (version < MANY_GROUPS_FROM) {
+        if (version < GroupOffsetCalls.MANY_GROUPS_FROM) {
             return 1;
         }
         return namesPartitions(version)
@@ -272,7 +260,7 @@ public final class SourceGroups {
     }
 
     private boolean requiresStable(int version) {
-        return query.stable() && version >= REQUIRE_STABLE_FROM;
+        return query.stable() && version >= GroupOffsetCalls.REQUIRE_STABLE_FROM;
     }
 
     /** Kafka reports a group's first commit for a partition as pending only if the request names the partition. */
@@ -284,11 +272,9 @@ public final class SourceGroups {
     private void send(
             Connection connection, List<String> groups, int version, Map<String, Offsets> found, Runnable next) {
         executor.onComplete(
-                connection.send(request(groups, version), OFFSET_FETCH_MAX),
-                reply -> {
-                    try (reply) {
-                        onOffsets((OffsetFetchResponseData) reply.body(), groups, version, found);
-                    }
+                call(groups, version).sendTo(connection::send),
+                results -> {
+                    results.forEach((group, result) -> onResult(group, result, found));
                     next.run();
                 },
                 failure -> {
@@ -298,82 +284,43 @@ public final class SourceGroups {
                 });
     }
 
-    private OffsetFetchRequestData request(List<String> groups, int version) {
-        OffsetFetchRequestData request = new OffsetFetchRequestData().setRequireStable(requiresStable(version));
-        if (version < MANY_GROUPS_FROM) {
-            return request.setGroupId(groups.get(0))
-                    .setTopics(topics(version, (name, partitions) -> new OffsetFetchRequestTopic()
-                            .setName(name)
-                            .setPartitionIndexes(partitions)));
-        }
-        List<OffsetFetchRequestTopics> topics = topics(version, (name, partitions) -> new OffsetFetchRequestTopics()
-                .setName(name)
-                .setPartitionIndexes(partitions));
-        groups.forEach(group -> request.groups()
-                .add(new OffsetFetchRequestGroup().setGroupId(group).setTopics(topics)));
-        return request;
+    private Call<Map<String, Result<List<Fetched>>>> call(List<String> groups, int version) {
+        List<TopicPartition> partitions =
+                namesPartitions(version) ? TargetLogs.topicPartitions(query.partitions()) : null;
+        return version < GroupOffsetCalls.MANY_GROUPS_FROM
+                ? GroupOffsetCalls.fetch(groups.get(0), partitions, requiresStable(version))
+                : GroupOffsetCalls.fetchMany(groups, partitions, requiresStable(version));
     }
 
-    /** Null requests all topics. */
-    private <T> List<T> topics(int version, BiFunction<String, List<Integer>, T> topic) {
-        if (!namesPartitions(version)) {
-            return null;
-        }
-        List<T> topics = new ArrayList<>();
-        query.partitions().stream()
-                .collect(Collectors.groupingBy(At::topic, Collectors.mapping(At::partition, Collectors.toList())))
-                .forEach((name, partitions) -> topics.add(topic.apply(name, partitions)));
-        return topics;
-    }
-
-    private void onOffsets(
-            OffsetFetchResponseData body, List<String> requested, int version, Map<String, Offsets> found) {
-        if (version < MANY_GROUPS_FROM && resolve(requested.get(0), body.errorCode(), found)) {
-            body.topics().forEach(topic -> topic.partitions()
-                    .forEach(row -> add(
-                            found.get(requested.get(0)),
-                            new At(topic.name(), row.partitionIndex()),
-                            row.errorCode(),
-                            new There(row.committedOffset(), row.committedLeaderEpoch(), row.metadata()))));
-        }
-        body.groups().forEach(group -> {
-            if (requested.contains(group.groupId()) && resolve(group.groupId(), group.errorCode(), found)) {
-                group.topics().forEach(topic -> topic.partitions()
-                        .forEach(row -> add(
-                                found.get(group.groupId()),
-                                new At(topic.name(), row.partitionIndex()),
-                                row.errorCode(),
-                                new There(row.committedOffset(), row.committedLeaderEpoch(), row.metadata()))));
-            }
-        });
-    }
-
-    /** Returns whether the group's rows are valid. */
-    private boolean resolve(String group, short errorCode, Map<String, Offsets> found) {
-        Errors error = Errors.forCode(errorCode);
-        if (error == Errors.NOT_COORDINATOR) {
-            return false;
+    private void onResult(String group, Result<List<Fetched>> result, Map<String, Offsets> found) {
+        if (result.isOmitted() || result.error() == Errors.NOT_COORDINATOR) {
+            return;
         }
         resolved.add(group);
-        switch (error) {
-            case NONE, GROUP_ID_NOT_FOUND ->
-                found.put(LongNames.share(group), new Offsets(new HashMap<>(), new HashMap<>()));
+        switch (result.error()) {
+            case NONE -> found.put(LongNames.share(group), offsets(result.value()));
+            case GROUP_ID_NOT_FOUND -> found.put(LongNames.share(group), offsets(List.of()));
             case GROUP_AUTHORIZATION_FAILED -> reader.onDenied(group);
             default ->
                 problem("the offsets of group " + Printable.of(group) + " cannot be read from the source: "
-                        + error.name());
+                        + result.reason());
         }
-        return error == Errors.NONE;
     }
 
-    private void add(Offsets offsets, At at, short errorCode, There value) {
-        if (!query.partitions().contains(at)) {
-            return;
+    private Offsets offsets(List<Fetched> rows) {
+        Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>());
+        for (Fetched row : rows) {
+            At at = new At(row.partition().topic(), row.partition().partition());
+            if (!query.partitions().contains(at)) {
+                continue;
+            }
+            if (row.result().ok()) {
+                GroupOffsetCalls.Offset value = row.result().value();
+                offsets.committed().put(at, new There(value.offset(), value.leaderEpoch(), value.metadata()));
+            } else {
+                offsets.errors().put(at, row.result().error());
+            }
         }
-        if (errorCode != 0) {
-            offsets.errors().put(at, Errors.forCode(errorCode));
-        } else if (value.offset() >= 0) {
-            offsets.committed().put(at, value);
-        }
+        return offsets;
     }
 }

@@ -4,6 +4,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 
 /** Identifies a partition on the source. A topic without an id has {@link Uuid#ZERO_UUID}. */
@@ -17,5 +18,9 @@ public record SourceKey(String topic, Uuid topicId, int partition) {
 
     public static SourceKey of(LocalTopic topic, int partition) {
         return new SourceKey(topic.name(), topic.sourceTopicId(), partition);
+    }
+
+    TopicPartition topicPartition() {
+        return new TopicPartition(topic, partition);
     }
 }

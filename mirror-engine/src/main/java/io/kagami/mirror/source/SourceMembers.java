@@ -1,17 +1,15 @@
 package io.kagami.mirror.source;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
-
 import io.kagami.mirror.Flow;
-import io.kagami.mirror.Halt;
 import io.kagami.mirror.Stages;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.Windows;
-import io.kagami.protocol.Causes;
-import io.kagami.protocol.LongNames;
 import io.kagami.protocol.client.ClusterMetadata;
-import java.nio.ByteBuffer;
-import java.util.ArrayList;
+import io.kagami.protocol.client.admin.AdminDriver.Batch;
+import io.kagami.protocol.client.admin.AdminDriver.Job;
+import io.kagami.protocol.client.admin.GroupCalls;
+import io.kagami.protocol.client.admin.GroupDescription;
+import io.kagami.protocol.client.admin.Limits;
+import io.kagami.protocol.client.admin.Result;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -22,30 +20,14 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.errors.GroupAuthorizationException;
-import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
-import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
-import org.apache.kafka.common.message.ConsumerProtocolSubscription;
-import org.apache.kafka.common.message.DescribeGroupsRequestData;
-import org.apache.kafka.common.message.DescribeGroupsResponseData;
-import org.apache.kafka.common.message.ListGroupsRequestData;
-import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
-import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
-import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.protocol.Errors;
 
 /** Finds out which of the source's groups have members, in one request per coordinator and group type. Used on the mirror's loop only. */
 public final class SourceMembers {
-    private static final int GROUPS_PER_REQUEST = 200;
-    private static final int GROUP_BYTES_PER_REQUEST = 1 << 20;
-    private static final int REQUESTS_AT_ONCE = 32;
-    /** Later versions fail for a group that does not exist. */
-    private static final int DESCRIBE_VERSION_MAX = 5;
+    private static final int BROKERS_AT_ONCE = 32;
+    private static final Limits<String> LIMITS = Limits.names(200, 1 << 20).inFlight(1, BROKERS_AT_ONCE);
 
     public enum Presence {
         EMPTY,
@@ -70,15 +52,26 @@ public final class SourceMembers {
             return new Members(Presence.UNKNOWN, Set.of(), problem);
         }
 
-        static Members failed(short errorCode) {
-            Errors error = Errors.forCode(errorCode);
-            // Only a group with members has topics that the principal may not describe.
-            return error == Errors.TOPIC_AUTHORIZATION_FAILED
-                    ? of(Presence.OPAQUE)
-                    : unknown(
-                            error == Errors.GROUP_AUTHORIZATION_FAILED
-                                    ? "the source denies DESCRIBE on the group; grant it, or add the group to groups.exclude"
-                                    : "the source responded with " + error.name());
+        static Members of(Result<GroupDescription> result) {
+            return switch (result.error()) {
+                case NONE -> of(result.value());
+                // Only a group with members has topics that the principal may not describe.
+                case TOPIC_AUTHORIZATION_FAILED -> of(Presence.OPAQUE);
+                case GROUP_AUTHORIZATION_FAILED ->
+                    unknown("the source denies DESCRIBE on the group; grant it, or add the group to groups.exclude");
+                default -> unknown((result.failure() == null ? "the source responded with " : "") + result.reason());
+            };
+        }
+
+        private static Members of(GroupDescription group) {
+            if (group.members() == 0) {
+                return of(Presence.EMPTY);
+            }
+            return switch (group.subscriptions()) {
+                case KNOWN -> new Members(Presence.SUBSCRIBED, group.topics(), null);
+                case REBALANCING -> of(Presence.REBALANCING);
+                case OPAQUE -> of(Presence.OPAQUE);
+            };
         }
 
         public boolean exist() {
@@ -117,7 +110,7 @@ public final class SourceMembers {
         Set<String> wanted = new TreeSet<>();
         Set<String> standalone = new TreeSet<>();
         return metadata()
-                .thenCompose(metadata -> flow.each(metadata.nodes().keySet(), REQUESTS_AT_ONCE, node -> list(node)
+                .thenCompose(metadata -> flow.each(metadata.nodes().keySet(), BROKERS_AT_ONCE, node -> list(node)
                         .thenAccept(groups -> {
                             for (ListedGroup group : groups) {
                                 unlisted.remove(group.groupId());
@@ -150,17 +143,16 @@ public final class SourceMembers {
     public CompletableFuture<Set<String>> groupIds() {
         Set<String> ids = new HashSet<>();
         return metadata()
-                .thenCompose(metadata -> flow.each(metadata.nodes().keySet(), REQUESTS_AT_ONCE, node -> list(node)
+                .thenCompose(metadata -> flow.each(metadata.nodes().keySet(), BROKERS_AT_ONCE, node -> list(node)
                         .thenAccept(groups -> groups.forEach(group -> ids.add(group.groupId())))))
                 .thenApply(listed -> ids);
     }
 
     private CompletableFuture<List<ListedGroup>> list(int node) {
-        return client.send(node, new ListGroupsRequestData(), ListGroupsResponseData.class)
-                .thenApply(response -> {
-                    Errors.forCode(response.errorCode()).maybeThrow();
-                    return response.groups();
-                });
+        return client.send(node, GroupCalls.list()).thenApply(listing -> {
+            listing.error().maybeThrow();
+            return listing.groups();
+        });
     }
 
     /** {@code found} gets each group once, as its coordinator responds, so that one slow broker delays only its own groups. */
@@ -174,160 +166,32 @@ public final class SourceMembers {
     }
 
     private static Map<String, Members> unknown(Collection<String> groups, Throwable failure) {
-        Throwable cause = Causes.of(failure);
-        Members members = cause instanceof GroupAuthorizationException
-                ? Members.failed(Errors.GROUP_AUTHORIZATION_FAILED.code())
-                : Members.unknown(Texts.reason(cause));
+        Members members = Members.unknown(Texts.reason(failure));
         return groups.stream().collect(Collectors.toMap(group -> group, group -> members));
     }
 
-    private CompletableFuture<?> locateAndDescribe(Collection<String> groups, Consumer<Map<String, Members>> found) {
-        Map<Integer, List<String>> byNode = new TreeMap<>();
-        return flow.each(groups, REQUESTS_AT_ONCE, group -> locate(group)
-                        .thenAccept(node -> byNode.computeIfAbsent(node, any -> new ArrayList<>())
-                                .add(group))
-                        .exceptionally(failure -> {
-                            found.accept(unknown(List.of(group), failure));
-                            return null;
-                        }))
-                .thenCompose(located -> flow.each(
-                        byNode.keySet(),
-                        REQUESTS_AT_ONCE,
-                        node -> flow.each(
-                                Windows.split(
-                                        byNode.get(node),
-                                        GROUPS_PER_REQUEST,
-                                        GROUP_BYTES_PER_REQUEST,
-                                        LongNames::bytes),
-                                1,
-                                some -> describe(node, some).thenAccept(found))));
+    private CompletableFuture<Void> locateAndDescribe(Collection<String> groups, Consumer<Map<String, Members>> found) {
+        Consumer<Map<String, Result<GroupDescription>>> onResults = results -> {
+            Map<String, Members> some = new TreeMap<>();
+            results.forEach((group, result) -> some.put(group, Members.of(result)));
+            found.accept(some);
+        };
+        return Stages.of(done -> source.driver()
+                .toCoordinators(
+                        groups,
+                        coordinators::remove,
+                        new Job<>(LIMITS, this::describe, onResults, () -> done.complete(null))));
     }
 
-    private CompletableFuture<Integer> locate(String group) {
-        Integer known = coordinators.remove(group);
-        return known != null
-                ? completedFuture(known)
-                : flow.on(source.client().coordinator((byte) 0, group)).thenApply(node -> node.id());
-    }
-
-    /** Each API shows only groups of its own type. A group that none of them knows has no members. */
-    private CompletableFuture<Map<String, Members>> describe(int node, List<String> groups) {
-        Map<String, Members> found = new TreeMap<>();
-        return classic(node, groups, found)
-                .thenCompose(done -> forRest(groups, found, rest -> consumer(node, rest, found)))
-                .thenCompose(done -> forRest(groups, found, rest -> streams(node, rest, found)))
-                .thenApply(done -> {
-                    found.keySet().retainAll(Set.copyOf(groups));
-                    for (String group : groups) {
-                        if (found.computeIfAbsent(group, absent -> Members.of(Presence.EMPTY))
-                                        .problem()
-                                == null) {
-                            coordinators.put(group, node);
-                        }
-                    }
-                    return found;
-                })
-                .exceptionally(failure -> unknown(groups, failure));
-    }
-
-    private static CompletableFuture<Void> forRest(
-            List<String> groups, Map<String, Members> found, Function<List<String>, CompletableFuture<Void>> request) {
-        List<String> rest =
-                groups.stream().filter(group -> !found.containsKey(group)).toList();
-        // A release without the API has no such groups.
-        return rest.isEmpty()
-                ? completedFuture(null)
-                : request.apply(rest)
-                        .exceptionallyCompose(failure -> Causes.of(failure) instanceof Halt
-                                ? completedFuture(null)
-                                : CompletableFuture.failedFuture(failure));
-    }
-
-    private CompletableFuture<Void> classic(int node, List<String> groups, Map<String, Members> found) {
-        groups.forEach(group -> found.put(group, Members.unknown("the source's response omits the group")));
-        return client.send(
-                        node,
-                        new DescribeGroupsRequestData().setGroups(groups),
-                        DESCRIBE_VERSION_MAX,
-                        DescribeGroupsResponseData.class)
-                .thenAccept(response -> response.groups().forEach(group -> {
-                    if (group.errorCode() != 0) {
-                        found.put(group.groupId(), Members.failed(group.errorCode()));
-                    } else if (group.groupState().equals("Dead")) {
-                        found.remove(group.groupId());
-                    } else {
-                        found.put(group.groupId(), members(group));
-                    }
-                }));
-    }
-
-    private static Members members(DescribeGroupsResponseData.DescribedGroup group) {
-        if (group.members().isEmpty()) {
-            return Members.of(Presence.EMPTY);
-        }
-        if (!group.protocolType().equals("consumer")) {
-            return Members.of(Presence.OPAQUE);
-        }
-        Set<String> topics = new HashSet<>();
-        for (var member : group.members()) {
-            if (member.memberMetadata().length == 0) {
-                return Members.of(Presence.REBALANCING);
-            }
-            try {
-                // Every version begins with the fields of version 0.
-                ByteBuffer bytes = ByteBuffer.wrap(member.memberMetadata()).position(Short.BYTES);
-                topics.addAll(new ConsumerProtocolSubscription(new ByteBufferAccessor(bytes), (short) 0).topics());
-            } catch (RuntimeException unreadable) {
-                return Members.of(Presence.OPAQUE);
-            }
-        }
-        return new Members(Presence.SUBSCRIBED, topics, null);
-    }
-
-    private CompletableFuture<Void> consumer(int node, List<String> groups, Map<String, Members> found) {
-        return client.send(
-                        node,
-                        new ConsumerGroupDescribeRequestData().setGroupIds(groups),
-                        ConsumerGroupDescribeResponseData.class)
-                .thenAccept(response -> response.groups().stream()
-                        .filter(group -> hasType(group.errorCode()))
-                        .forEach(group -> found.put(
-                                group.groupId(),
-                                group.errorCode() != 0 ? Members.failed(group.errorCode()) : members(group))));
-    }
-
-    /** The topics of a regular expression show only in the assignments. */
-    private static Members members(ConsumerGroupDescribeResponseData.DescribedGroup group) {
-        Set<String> topics = new HashSet<>();
-        for (var member : group.members()) {
-            topics.addAll(member.subscribedTopicNames());
-            member.assignment().topicPartitions().forEach(topic -> topics.add(topic.topicName()));
-            member.targetAssignment().topicPartitions().forEach(topic -> topics.add(topic.topicName()));
-            if (group.groupEpoch() > group.assignmentEpoch()
-                    && member.subscribedTopicRegex() != null
-                    && !member.subscribedTopicRegex().isEmpty()) {
-                return Members.of(Presence.REBALANCING);
-            }
-        }
-        return new Members(group.members().isEmpty() ? Presence.EMPTY : Presence.SUBSCRIBED, topics, null);
-    }
-
-    private CompletableFuture<Void> streams(int node, List<String> groups, Map<String, Members> found) {
-        return client.send(
-                        node,
-                        new StreamsGroupDescribeRequestData().setGroupIds(groups),
-                        StreamsGroupDescribeResponseData.class)
-                .thenAccept(response -> response.groups().stream()
-                        .filter(group -> hasType(group.errorCode()))
-                        .forEach(group -> found.put(
-                                group.groupId(),
-                                group.errorCode() != 0
-                                        ? Members.failed(group.errorCode())
-                                        : Members.of(group.members().isEmpty() ? Presence.EMPTY : Presence.OPAQUE))));
-    }
-
-    /** A broker on which a group type is disabled still offers its API. */
-    private static boolean hasType(short errorCode) {
-        return errorCode != Errors.GROUP_ID_NOT_FOUND.code() && errorCode != Errors.UNSUPPORTED_VERSION.code();
+    /** A coordinator is remembered only for as long as it serves the group. */
+    private CompletableFuture<Map<String, Result<GroupDescription>>> describe(Batch<String> batch) {
+        return GroupCalls.describe(batch.endpoint(), batch.keys()).thenApply(results -> {
+            results.forEach((group, result) -> {
+                if (Members.of(result).problem() == null) {
+                    coordinators.put(group, batch.broker());
+                }
+            });
+            return results;
+        });
     }
 }

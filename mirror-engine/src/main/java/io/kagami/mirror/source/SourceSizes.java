@@ -4,7 +4,8 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.Windows;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.client.ClusterMetadata;
-import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.client.admin.LogCalls;
+import io.kagami.protocol.client.admin.Result;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -14,9 +15,6 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.DescribeLogDirsRequestData;
-import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
-import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Reads the sizes of source topics with DescribeLogDirs, which needs DESCRIBE on the source cluster. Used on the mirror's loop only. */
@@ -77,20 +75,15 @@ public final class SourceSizes {
     }
 
     private void request(int broker, Collection<ClusterMetadata.Topic> topics, Runnable next) {
-        DescribeLogDirsRequestData request = new DescribeLogDirsRequestData();
-        topics.forEach(topic -> request.topics()
-                .add(new DescribableLogDirTopic()
-                        .setTopic(topic.name())
-                        .setPartitions(topic.partitions().stream()
-                                .map(PartitionInfo::partition)
-                                .toList())));
+        List<TopicPartition> partitions = topics.stream()
+                .flatMap(topic ->
+                        topic.partitions().stream().map(info -> new TopicPartition(topic.name(), info.partition())))
+                .toList();
         source.send(
                 broker,
-                request,
-                reply -> {
-                    try (reply) {
-                        onResponse((DescribeLogDirsResponseData) reply.body());
-                    }
+                LogCalls.directories(partitions),
+                result -> {
+                    onResult(result);
                     next.run();
                 },
                 failure -> {
@@ -99,18 +92,16 @@ public final class SourceSizes {
                 });
     }
 
-    private void onResponse(DescribeLogDirsResponseData response) {
-        // Before version 3, a broker reports the missing ACL with an empty list.
-        if (response.results().isEmpty()) {
-            problem = "allow the mirror's principal DESCRIBE on the source cluster";
+    private void onResult(Result<List<LogCalls.Directory>> result) {
+        if (result.ok()) {
+            result.value().forEach(directory -> directory
+                    .replicas()
+                    .forEach(replica -> largestReplicas.merge(replica.partition(), replica.bytes(), Math::max)));
+        } else {
+            problem = result.error() == Errors.CLUSTER_AUTHORIZATION_FAILED
+                    ? "allow the mirror's principal DESCRIBE on the source cluster"
+                    : "DescribeLogDirs: " + result.reason();
         }
-        response.results().stream()
-                .flatMap(directory -> directory.topics().stream())
-                .forEach(topic -> topic.partitions()
-                        .forEach(partition -> largestReplicas.merge(
-                                new TopicPartition(topic.name(), partition.partitionIndex()),
-                                partition.partitionSize(),
-                                Math::max)));
     }
 
     private Sizes sum(Collection<ClusterMetadata.Topic> topics) {

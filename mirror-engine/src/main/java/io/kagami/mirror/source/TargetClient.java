@@ -11,14 +11,17 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.Endpoint;
+import io.kagami.protocol.client.admin.MetadataCalls;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -31,8 +34,18 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
                 result -> cluster.sharedMetadata(List.of(topic), result::complete, result::completeExceptionally)));
     }
 
-    <T> CompletableFuture<T> send(int node, ApiMessage request, Class<T> type) {
-        return send(node, request, Short.MAX_VALUE, type);
+    <R> CompletableFuture<R> send(int node, Call<R> call) {
+        return send(Endpoint.of(cluster.client(), node), call);
+    }
+
+    <R> CompletableFuture<R> sendToAny(Call<R> call) {
+        return send(Endpoint.anyOf(cluster.client()), call);
+    }
+
+    <R> CompletableFuture<R> send(Endpoint endpoint, Call<R> call) {
+        return flow.on(call.sendTo(endpoint).exceptionally(failure -> {
+            throw unchecked(failure);
+        }));
     }
 
     <T> CompletableFuture<T> send(int node, ApiMessage request, int versionMax, Class<T> type) {
@@ -41,15 +54,15 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
 
     /** A connection of the caller's own, whose cluster id is verified. */
     public CompletableFuture<Connection> connect(int broker) {
-        return flow.on(cluster.client().connect(broker)).thenCompose(connection -> response(
-                        connection.send(new MetadataRequestData().setTopics(List.of())), MetadataResponseData.class)
-                .thenApply(response -> {
-                    if (!cluster.trusted(response.clusterId())) {
-                        connection.close();
-                        throw new Halt(cluster.wrongCluster());
-                    }
-                    return connection;
-                }));
+        return flow.on(cluster.client().connect(broker))
+                .thenCompose(connection -> send(connection::send, MetadataCalls.clusterId())
+                        .thenApply(clusterId -> {
+                            if (!cluster.trusted(clusterId)) {
+                                connection.close();
+                                throw new Halt(cluster.wrongCluster());
+                            }
+                            return connection;
+                        }));
     }
 
     <T> CompletableFuture<T> sendToAny(ApiMessage request, Class<T> type) {
@@ -59,15 +72,42 @@ public record TargetClient(Flow flow, SourceCluster cluster) {
     /** For a response without records, which outlives its buffer. */
     public <T> CompletableFuture<T> response(CompletableFuture<Reply> sent, Class<T> type) {
         return flow.on(sent.handle((reply, failure) -> {
-            if (Causes.of(failure) instanceof UnsupportedApi old) {
-                throw new Halt(StatusCode.PUSH_UNSUPPORTED.of(old.getMessage()));
-            } else if (failure != null) {
-                throw new CompletionException(Causes.of(failure));
+            if (failure != null) {
+                throw unchecked(failure);
             }
             try (reply) {
                 return type.cast(reply.body());
             }
         }));
+    }
+
+    private static RuntimeException unchecked(Throwable failure) {
+        return Causes.of(failure) instanceof UnsupportedApi old
+                ? new Halt(StatusCode.PUSH_UNSUPPORTED.of(old.getMessage()))
+                : new CompletionException(Causes.of(failure));
+    }
+
+    /** Throws as {@link #check} does, unless the result has a value. */
+    static <V> V value(ApiKeys api, Result<V> result, AclOperation needed, String topic) {
+        if (result.error() == Errors.TOPIC_AUTHORIZATION_FAILED) {
+            throw new Halt(denied(List.of(needed), topic));
+        }
+        return value(api, result);
+    }
+
+    static <V> V value(ApiKeys api, Result<V> result) {
+        check(api, result);
+        return result.value();
+    }
+
+    static void check(ApiKeys api, Result<?> result) {
+        if (result.failure() instanceof ApiException) {
+            throw new Refused(
+                    result.errorCode(), api.name + " failed on the target: " + Printable.text(result.reason()));
+        } else if (result.failure() != null) {
+            throw unchecked(result.failure());
+        }
+        check(api, result.errorCode(), result.message());
     }
 
     /**

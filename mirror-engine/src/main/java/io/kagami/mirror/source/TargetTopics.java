@@ -4,41 +4,24 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Halt;
 import io.kagami.mirror.core.TargetConfigs;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.LogCalls;
+import io.kagami.protocol.client.admin.MetadataCalls;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.admin.TopicCalls;
+import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.StatusCode;
-import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.message.CreatePartitionsRequestData;
-import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsTopic;
-import org.apache.kafka.common.message.CreatePartitionsResponseData;
-import org.apache.kafka.common.message.CreateTopicsRequestData;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
-import org.apache.kafka.common.message.CreateTopicsResponseData;
-import org.apache.kafka.common.message.CreateTopicsResponseData.CreatableTopicResult;
-import org.apache.kafka.common.message.DeleteTopicsRequestData;
-import org.apache.kafka.common.message.DeleteTopicsRequestData.DeleteTopicState;
-import org.apache.kafka.common.message.DeleteTopicsResponseData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
-import org.apache.kafka.common.message.DescribeProducersRequestData;
-import org.apache.kafka.common.message.DescribeProducersResponseData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
-import org.apache.kafka.common.message.InitProducerIdResponseData;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseBroker;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
@@ -51,11 +34,6 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Describes, creates, configures and deletes the target's topics. Used on the mirror's loop only. */
 public record TargetTopics(TargetClient client) {
-    private static final byte TOPIC = 2;
-    private static final byte BROKER = 4;
-    private static final byte DYNAMIC_TOPIC_CONFIG = 1;
-    private static final byte SET = 0;
-    private static final byte DELETE = 1;
     private static final int TIMEOUT_MS = 15_000;
     private static final String PRODUCER_EXPIRY = "producer.id.expiration.ms";
 
@@ -86,17 +64,9 @@ public record TargetTopics(TargetClient client) {
 
         return client.metadata(name)
                 // Only a release that a push supports has this API.
-                .thenCompose(verified ->
-                        client.sendToAny(new DescribeProducersRequestData(), DescribeProducersResponseData.class))
-                .thenCompose(supported -> client.sendToAny(metadataRequest(name), MetadataResponseData.class))
+                .thenCompose(verified -> client.sendToAny(LogCalls.producers(List.of())))
+                .thenCompose(supported -> client.sendToAny(MetadataCalls.withOperations(List.of(name))))
                 .thenApply(response -> topic(name, response));
-    }
-
-    private static MetadataRequestData metadataRequest(String name) {
-        return new MetadataRequestData()
-                .setTopics(List.of(new MetadataRequestTopic().setName(name)))
-                .setAllowAutoTopicCreation(false)
-                .setIncludeTopicAuthorizedOperations(true);
     }
 
     /** Whether every broker lacks the topic with this ID, given what the first has described. */
@@ -105,7 +75,7 @@ public record TargetTopics(TargetClient client) {
         return first.id().equals(id)
                 ? completedFuture(false)
                 : Tasks.all(first.brokers().stream()
-                                .map(broker -> client.send(broker, metadataRequest(name), MetadataResponseData.class))
+                                .map(broker -> client.send(broker, MetadataCalls.withOperations(List.of(name))))
                                 .toList())
                         .thenApply(all -> all.stream()
                                 .map(response -> topic(name, response))
@@ -147,25 +117,24 @@ public record TargetTopics(TargetClient client) {
     }
 
     public CompletableFuture<Long> newProducerId() {
-        return client.sendToAny(
-                        new InitProducerIdRequestData()
-                                .setTransactionalId(null)
-                                .setTransactionTimeoutMs(Integer.MAX_VALUE),
-                        InitProducerIdResponseData.class)
-                .thenApply(response -> {
-                    if (response.errorCode() == Errors.CLUSTER_AUTHORIZATION_FAILED.code()) {
+        return client.sendToAny(LogCalls.initProducerId(null, Integer.MAX_VALUE))
+                .thenApply(result -> {
+                    if (result.error() == Errors.CLUSTER_AUTHORIZATION_FAILED) {
                         throw new Halt(StatusCode.PUSH_DENIED.of(AclOperation.IDEMPOTENT_WRITE, "the cluster"));
                     }
-                    TargetClient.check(ApiKeys.INIT_PRODUCER_ID, response.errorCode(), null);
-                    return response.producerId();
+                    return TargetClient.value(ApiKeys.INIT_PRODUCER_ID, result).id();
                 });
     }
 
     /** Kafka's default, if the principal may not describe the broker's configs. */
     public CompletableFuture<Long> producerExpiryMs(int broker) {
-        return describeConfigs(broker, BROKER, Integer.toString(broker), List.of(PRODUCER_EXPIRY, OLD_PRODUCER_EXPIRY))
+        return describeConfigs(
+                        broker,
+                        ConfigCalls.BROKER,
+                        Integer.toString(broker),
+                        List.of(PRODUCER_EXPIRY, OLD_PRODUCER_EXPIRY))
                 .thenApply(result -> {
-                    Map<String, String> values = configsOf(result).values();
+                    Map<String, String> values = result.ok() ? ConfigEntry.values(result.value()) : Map.of();
                     String value = values.getOrDefault(PRODUCER_EXPIRY, values.get(OLD_PRODUCER_EXPIRY));
                     return value == null ? DEFAULT_PRODUCER_EXPIRY_MS : Long.parseLong(value);
                 });
@@ -173,40 +142,17 @@ public record TargetTopics(TargetClient client) {
 
     /** As this broker knows them. */
     public CompletableFuture<TargetConfigs> configs(String topic, int broker) {
-        return describeConfigs(broker, TOPIC, topic, null).thenApply(result -> {
-            TargetClient.check(
-                    ApiKeys.DESCRIBE_CONFIGS,
-                    result.errorCode(),
-                    result.errorMessage(),
-                    AclOperation.DESCRIBE_CONFIGS,
-                    topic);
-            return configsOf(result);
-        });
+        return describeConfigs(broker, ConfigCalls.TOPIC, topic, null)
+                .thenApply(result ->
+                        TargetClient.value(ApiKeys.DESCRIBE_CONFIGS, result, AclOperation.DESCRIBE_CONFIGS, topic))
+                .thenApply(
+                        configs -> new TargetConfigs(ConfigEntry.values(configs), ConfigEntry.topicOverrides(configs)));
     }
 
-    private CompletableFuture<DescribeConfigsResult> describeConfigs(
+    private CompletableFuture<Result<List<ConfigEntry>>> describeConfigs(
             int broker, byte type, String name, List<String> keys) {
-        DescribeConfigsResource resource = new DescribeConfigsResource()
-                .setResourceType(type)
-                .setResourceName(name)
-                .setConfigurationKeys(keys);
-        return client.send(
-                        broker,
-                        new DescribeConfigsRequestData().setResources(List.of(resource)),
-                        DescribeConfigsResponseData.class)
-                .thenApply(response -> response.results().get(0));
-    }
-
-    private static TargetConfigs configsOf(DescribeConfigsResult result) {
-        Map<String, String> values = new HashMap<>();
-        Set<String> overridden = new HashSet<>();
-        result.configs().stream().filter(config -> config.value() != null).forEach(config -> {
-            values.put(config.name(), config.value());
-            if (config.configSource() == DYNAMIC_TOPIC_CONFIG) {
-                overridden.add(config.name());
-            }
-        });
-        return new TargetConfigs(values, overridden);
+        return client.send(broker, ConfigCalls.describe(type, List.of(name), keys))
+                .thenApply(results -> results.get(name));
     }
 
     /** @param changes a null value deletes the override */
@@ -214,39 +160,20 @@ public record TargetTopics(TargetClient client) {
         if (changes.isEmpty()) {
             return completedFuture(null);
         }
-        IncrementalAlterConfigsRequestData.AlterConfigsResource resource =
-                new IncrementalAlterConfigsRequestData.AlterConfigsResource()
-                        .setResourceType(TOPIC)
-                        .setResourceName(topic);
-        changes.forEach((key, value) -> resource.configs()
-                .add(new IncrementalAlterConfigsRequestData.AlterableConfig()
-                        .setName(key)
-                        .setValue(value)
-                        .setConfigOperation(value == null ? DELETE : SET)));
-        IncrementalAlterConfigsRequestData request =
-                new IncrementalAlterConfigsRequestData().setValidateOnly(validateOnly);
-        request.resources().add(resource);
-        return client.sendToAny(request, IncrementalAlterConfigsResponseData.class)
-                .thenAccept(response -> response.responses()
-                        .forEach(each -> TargetClient.check(
-                                ApiKeys.INCREMENTAL_ALTER_CONFIGS,
-                                each.errorCode(),
-                                each.errorMessage(),
-                                AclOperation.ALTER_CONFIGS,
-                                topic)));
+        Map<String, String> set = new LinkedHashMap<>(changes);
+        set.values().removeIf(Objects::isNull);
+        List<String> delete =
+                changes.keySet().stream().filter(key -> !set.containsKey(key)).toList();
+        return client.sendToAny(ConfigCalls.alter(ConfigCalls.TOPIC, topic, set, delete, validateOnly))
+                .thenApply(result -> TargetClient.value(
+                        ApiKeys.INCREMENTAL_ALTER_CONFIGS, result, AclOperation.ALTER_CONFIGS, topic));
     }
 
     /** Validates a creation with the target's defaults. Empty if the topic exists, which the target checks after the ACLs. */
     public CompletableFuture<Optional<Template>> template(Topic topic, int partitions) {
         return create(topic, partitions, -1, Map.of(), true)
-                .thenApply(created -> created.map(result -> {
-                    Map<String, String> values = new HashMap<>();
-                    Stream.ofNullable(result.configs())
-                            .flatMap(List::stream)
-                            .filter(config -> config.value() != null)
-                            .forEach(config -> values.put(config.name(), config.value()));
-                    return new Template(result.replicationFactor(), new TargetConfigs(values, Set.of()));
-                }));
+                .thenApply(created -> created.map(
+                        result -> new Template(result.replicas(), new TargetConfigs(result.configs(), Set.of()))));
     }
 
     /** Does nothing if the topic exists. */
@@ -254,62 +181,25 @@ public record TargetTopics(TargetClient client) {
         return create(topic, partitions, template.replicas(), template.configs().overrides(), false);
     }
 
-    private CompletableFuture<Optional<CreatableTopicResult>> create(
+    private CompletableFuture<Optional<TopicCalls.Created>> create(
             Topic topic, int partitions, int replicas, Map<String, String> overrides, boolean validateOnly) {
-        CreatableTopic wanted = new CreatableTopic()
-                .setName(topic.name())
-                .setNumPartitions(partitions)
-                .setReplicationFactor((short) replicas);
-        overrides.forEach((key, value) ->
-                wanted.configs().add(new CreatableTopicConfig().setName(key).setValue(value)));
-        CreateTopicsRequestData request =
-                new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MS).setValidateOnly(validateOnly);
-        request.topics().add(wanted);
-        return client.send(topic.controller(), request, CreateTopicsResponseData.class)
-                .thenApply(response -> {
-                    CreatableTopicResult result = response.topics().iterator().next();
-                    if (result.errorCode() == Errors.TOPIC_ALREADY_EXISTS.code()) {
-                        return Optional.empty();
-                    }
-                    TargetClient.check(
-                            ApiKeys.CREATE_TOPICS,
-                            result.errorCode(),
-                            result.errorMessage(),
-                            AclOperation.CREATE,
-                            topic.name());
-                    return Optional.of(result);
-                });
+        NewTopic wanted = new NewTopic(topic.name(), partitions, replicas, overrides);
+        return client.send(topic.controller(), TopicCalls.create(wanted, validateOnly, TIMEOUT_MS))
+                .thenApply(result -> result.error() == Errors.TOPIC_ALREADY_EXISTS
+                        ? Optional.empty()
+                        : Optional.of(
+                                TargetClient.value(ApiKeys.CREATE_TOPICS, result, AclOperation.CREATE, topic.name())));
     }
 
     public CompletableFuture<Void> grow(Topic topic, int partitions) {
-        CreatePartitionsRequestData request = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
-        request.topics()
-                .add(new CreatePartitionsTopic()
-                        .setName(topic.name())
-                        .setCount(partitions)
-                        .setAssignments(null));
-        return client.send(topic.controller(), request, CreatePartitionsResponseData.class)
-                .thenAccept(response -> response.results()
-                        .forEach(each -> TargetClient.check(
-                                ApiKeys.CREATE_PARTITIONS,
-                                each.errorCode(),
-                                each.errorMessage(),
-                                AclOperation.ALTER,
-                                topic.name())));
+        return client.send(topic.controller(), TopicCalls.grow(topic.name(), partitions, TIMEOUT_MS))
+                .thenApply(result ->
+                        TargetClient.value(ApiKeys.CREATE_PARTITIONS, result, AclOperation.ALTER, topic.name()));
     }
 
-    /** By id, so that a late request cannot delete the topic's successor. */
     public CompletableFuture<Void> delete(Topic topic) {
-        DeleteTopicsRequestData request = new DeleteTopicsRequestData()
-                .setTimeoutMs(TIMEOUT_MS)
-                .setTopics(List.of(new DeleteTopicState().setName(null).setTopicId(topic.id())));
-        return client.send(topic.controller(), request, DeleteTopicsResponseData.class)
-                .thenAccept(response -> response.responses()
-                        .forEach(each -> TargetClient.check(
-                                ApiKeys.DELETE_TOPICS,
-                                each.errorCode(),
-                                each.errorMessage(),
-                                AclOperation.DELETE,
-                                topic.name())));
+        return client.send(topic.controller(), TopicCalls.delete(topic.id(), TIMEOUT_MS))
+                .thenApply(
+                        result -> TargetClient.value(ApiKeys.DELETE_TOPICS, result, AclOperation.DELETE, topic.name()));
     }
 }
