@@ -14,6 +14,8 @@ import io.kagami.protocol.PatternList;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Node;
+import io.kagami.protocol.client.admin.GroupCalls;
+import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.config.MirrorMakerFile;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -28,10 +30,6 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.message.ListGroupsRequestData;
-import org.apache.kafka.common.message.ListGroupsResponseData;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -113,21 +111,11 @@ final class SourceInspection {
             return;
         }
         aclsRequested = true;
-        MetadataRequestData request = new MetadataRequestData()
-                .setAllowAutoTopicCreation(false)
-                .setIncludeTopicAuthorizedOperations(true)
-                .setTopics(topics.stream()
-                        .filter(needed)
-                        .map(name -> new MetadataRequestData.MetadataRequestTopic().setName(name))
-                        .toList());
         mirror.onLoop(
-                connection.send(request),
-                reply -> {
-                    try (reply) {
-                        ((MetadataResponseData) reply.body())
-                                .topics()
-                                .forEach(topic -> onOperations(topic.name(), topic.topicAuthorizedOperations()));
-                    }
+                MetadataCalls.withOperations(topics.stream().filter(needed).toList())
+                        .sendTo(connection::send),
+                response -> {
+                    response.topics().forEach(topic -> onOperations(topic.name(), topic.topicAuthorizedOperations()));
                     aclsKnown = true;
                     listGroups(connection);
                 },
@@ -155,17 +143,13 @@ final class SourceInspection {
 
     private void listGroups(Connection connection) {
         mirror.onLoop(
-                connection.send(new ListGroupsRequestData()).whenComplete((reply, failure) -> connection.close()),
-                reply -> {
-                    try (reply) {
-                        ListGroupsResponseData response = (ListGroupsResponseData) reply.body();
-                        response.groups().forEach(group -> {
-                            groups.add(group.groupId());
-                            SourceGroups.Unsupported.of(group)
-                                    .ifPresent(type -> unsupported.put(group.groupId(), type));
-                        });
-                        unlistedBrokers -= response.errorCode() == 0 ? 1 : 0;
-                    }
+                GroupCalls.list().sendTo(connection::send).whenComplete((listing, failure) -> connection.close()),
+                listing -> {
+                    listing.groups().forEach(group -> {
+                        groups.add(group.groupId());
+                        SourceGroups.Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
+                    });
+                    unlistedBrokers -= listing.error() == Errors.NONE ? 1 : 0;
                     unreachable.remove(connection.node().id());
                     brokerDone();
                 },
