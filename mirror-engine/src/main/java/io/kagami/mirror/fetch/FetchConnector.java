@@ -7,15 +7,12 @@ import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.source.FetchRequests;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.client.Connection;
-import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.admin.MetadataCalls;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
-import org.apache.kafka.common.message.MetadataRequestData;
-import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /** Opens a fetcher's connections, checks the broker's Fetch version and cluster id, and backs off after failures. Used on the mirror's loop only. */
@@ -75,21 +72,13 @@ final class FetchConnector {
                 });
     }
 
-    static MetadataRequestData emptyMetadataRequest() {
-        return new MetadataRequestData().setTopics(new ArrayList<>()).setAllowAutoTopicCreation(false);
-    }
-
     private void checkClusterId(Connection made, Consumer<Connection> ok, Consumer<Throwable> failed) {
         long sentAtMs = executor.elapsedMs();
         executor.onComplete(
-                made.send(emptyMetadataRequest()),
-                reply -> {
+                MetadataCalls.clusterId().sendTo(made::send),
+                id -> {
                     busy = false;
                     onRoundTrip.accept(executor.elapsedMs() - sentAtMs);
-                    String id;
-                    try (reply) {
-                        id = ((MetadataResponseData) reply.body()).clusterId();
-                    }
                     if (closed || !source.trusted(id)) {
                         made.close();
                         return;
@@ -123,7 +112,7 @@ final class FetchConnector {
             return;
         }
         executor.onComplete(
-                connection.send(emptyMetadataRequest()).thenAccept(Reply::close),
+                MetadataCalls.clusterId().sendTo(connection::send),
                 responded -> {
                     long tookMs = executor.elapsedMs() - sentAtMs;
                     onRoundTrip.accept(tookMs);

@@ -4,7 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.LinkWindow;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.client.Connection;
-import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.admin.MetadataCalls;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.LinkedHashSet;
@@ -93,7 +93,7 @@ final class RangeConnections {
         long sentAtMs = mirror.executor().elapsedMs();
         List<Connection> candidates = List.copyOf(unconfirmed);
         mirror.onLoop(
-                session.send(FetchConnector.emptyMetadataRequest()).thenAccept(Reply::close),
+                MetadataCalls.clusterId().sendTo(session::send),
                 responded -> {
                     window.onRoundTrip(mirror.executor().elapsedMs() - sentAtMs);
                     onConfirmed(candidates);
