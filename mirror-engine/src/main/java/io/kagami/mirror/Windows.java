@@ -1,6 +1,6 @@
 package io.kagami.mirror;
 
-import java.util.ArrayList;
+import io.kagami.protocol.client.admin.Batches;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BiConsumer;
@@ -17,18 +17,7 @@ public final class Windows {
 
     /** Consecutive views of at most {@code size} items. A view also ends with the item that brings it to {@code bytesMax}. */
     public static <T> List<List<T>> split(List<T> items, int size, int bytesMax, ToIntFunction<T> bytesOf) {
-        List<List<T>> slices = new ArrayList<>();
-        int from = 0;
-        long bytes = 0;
-        for (int end = 1; end <= items.size(); end++) {
-            bytes += bytesOf.applyAsInt(items.get(end - 1));
-            if (end - from == size || bytes >= bytesMax || end == items.size()) {
-                slices.add(items.subList(from, end));
-                from = end;
-                bytes = 0;
-            }
-        }
-        return slices;
+        return Batches.split(items, size, bytesMax, bytesOf);
     }
 
     /** Starts the task for {@code size} items at once, and for the next ones when each has called its callback. */
