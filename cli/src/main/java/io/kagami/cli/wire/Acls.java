@@ -3,18 +3,13 @@ package io.kagami.cli.wire;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclFilter;
-import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.admin.SecurityCalls;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
-import org.apache.kafka.common.message.CreateAclsRequestData;
-import org.apache.kafka.common.message.CreateAclsResponseData;
-import org.apache.kafka.common.message.DeleteAclsRequestData;
-import org.apache.kafka.common.message.DeleteAclsResponseData;
-import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
-import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The ACL requests of the CLI. Mirror ACLs are sent only to a Kagami broker. */
@@ -39,34 +34,21 @@ public final class Acls {
     }
 
     private Set<Acl> describe(byte type) {
-        DescribeAclsResponseData response =
-                wire.ask(node, AclFilter.ANY.toDescribeRequest().setResourceTypeFilter(type), reply ->
-                        (DescribeAclsResponseData) reply.body());
-        check(response.errorCode(), response.errorMessage(), "Cannot list the ACLs");
-        return AclMessages.listing(response).acls();
+        return value(wire.call(node, SecurityCalls.describeAcls(type)), "Cannot list the ACLs")
+                .acls();
     }
 
     public void create(List<Acl> acls) {
         requireSupport(acls);
-        CreateAclsResponseData response = wire.ask(
-                node,
-                new CreateAclsRequestData()
-                        .setCreations(acls.stream().map(AclMessages::creation).toList()),
-                reply -> (CreateAclsResponseData) reply.body());
-        response.results().forEach(result -> check(result.errorCode(), result.errorMessage(), "Cannot add an ACL"));
+        wire.call(node, SecurityCalls.createAcls(acls)).forEach(result -> value(result, "Cannot add an ACL"));
     }
 
     /** Returns those that existed. */
     public List<Acl> delete(List<Acl> acls) {
         requireSupport(acls);
-        List<DeleteAclsFilterResult> results = wire.ask(
-                node,
-                new DeleteAclsRequestData()
-                        .setFilters(acls.stream().map(AclMessages::deletion).toList()),
-                reply -> ((DeleteAclsResponseData) reply.body()).filterResults());
-        results.forEach(result -> check(result.errorCode(), result.errorMessage(), "Cannot remove an ACL"));
+        List<Result<Boolean>> existed = wire.call(node, SecurityCalls.deleteAcls(acls));
         return IntStream.range(0, acls.size())
-                .filter(i -> !results.get(i).matchingAcls().isEmpty())
+                .filter(i -> value(existed.get(i), "Cannot remove an ACL"))
                 .mapToObj(acls::get)
                 .toList();
     }
@@ -82,12 +64,13 @@ public final class Acls {
         }
     }
 
-    private void check(short errorCode, String message, String action) {
-        wire.check(
-                errorCode,
-                errorCode == Errors.SECURITY_DISABLED.code()
-                        ? "The broker has no authorizer; set authorizer.class.name in its server file."
-                        : message,
-                action);
+    private <V> V value(Result<V> result, String action) {
+        if (result.error() == Errors.SECURITY_DISABLED) {
+            wire.check(
+                    result.errorCode(),
+                    "The broker has no authorizer; set authorizer.class.name in its server file.",
+                    action);
+        }
+        return wire.value(result, action);
     }
 }

@@ -2,33 +2,24 @@ package io.kagami.cli.wire;
 
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Node;
+import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.GroupCalls;
+import io.kagami.protocol.client.admin.GroupDescription;
+import io.kagami.protocol.client.admin.GroupOffsetCalls;
+import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
+import io.kagami.protocol.client.admin.Result;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
-import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
-import org.apache.kafka.common.message.DescribeGroupsRequestData;
-import org.apache.kafka.common.message.DescribeGroupsResponseData;
-import org.apache.kafka.common.message.ListGroupsRequestData;
-import org.apache.kafka.common.message.ListGroupsResponseData;
-import org.apache.kafka.common.message.OffsetFetchRequestData;
-import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
-import org.apache.kafka.common.message.OffsetFetchResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 
 /** Consumer groups of a cluster: which there are, their state, and what they have committed. */
 public final class Groups {
-    private static final byte GROUP_KEY = 0;
-    /** From this version on OffsetFetch asks for several groups at once. */
-    private static final int GROUPED_FROM = 8;
-    /** From this version on OffsetFetch names topics by id; names are wanted here. */
-    private static final int IDS_FROM = 10;
-
+    static final byte GROUP_KEY = 0;
     private static final String CLASSIC = "classic";
     private static final String CONSUMER = "consumer";
     private static final String SHARE = "share";
@@ -55,23 +46,15 @@ public final class Groups {
     public List<Listed> list() {
         Map<String, Listed> groups = new TreeMap<>();
         for (int node : wire.metadata(List.of()).nodes().keySet()) {
-            groups.putAll(wire.ask(node, new ListGroupsRequestData(), reply -> {
-                ListGroupsResponseData answer = (ListGroupsResponseData) reply.body();
-                wire.check(answer.errorCode(), null, "Cannot list the groups");
-                Map<String, Listed> here = new HashMap<>();
-                answer.groups()
-                        .forEach(group -> here.put(
-                                group.groupId(),
-                                new Listed(
-                                        group.groupId(),
-                                        group.groupType().isEmpty()
-                                                ? CLASSIC
-                                                : group.groupType().toLowerCase(Locale.ROOT),
-                                        group.protocolType(),
-                                        group.groupState().isEmpty() ? null : group.groupState(),
-                                        node)));
-                return here;
-            }));
+            GroupCalls.Listing listing = wire.call(node, GroupCalls.list());
+            wire.check(listing.error().code(), null, "Cannot list the groups");
+            for (ListedGroup group : listing.groups()) {
+                String type = group.groupType().isEmpty()
+                        ? CLASSIC
+                        : group.groupType().toLowerCase(Locale.ROOT);
+                String state = group.groupState().isEmpty() ? null : group.groupState();
+                groups.put(group.groupId(), new Listed(group.groupId(), type, group.protocolType(), state, node));
+            }
         }
         return new ArrayList<>(groups.values());
     }
@@ -79,27 +62,17 @@ public final class Groups {
     public Described describe(Listed listed) {
         Node coordinator = wire.coordinator(GROUP_KEY, listed.group());
         return switch (listed.type()) {
-            case CLASSIC -> classic(listed.group(), coordinator);
-            case CONSUMER -> consumer(listed.group(), coordinator);
+            case CLASSIC -> describe(listed.group(), coordinator, GroupCalls.describeClassic(List.of(listed.group())));
+            case CONSUMER ->
+                describe(listed.group(), coordinator, GroupCalls.describeConsumer(List.of(listed.group())));
             default -> new Described(listed.group(), listed.state(), -1, coordinator);
         };
     }
 
-    private Described classic(String group, Node coordinator) {
-        return wire.ask(coordinator.id(), new DescribeGroupsRequestData().setGroups(List.of(group)), reply -> {
-            var answer = ((DescribeGroupsResponseData) reply.body()).groups().get(0);
-            wire.check(answer.errorCode(), answer.errorMessage(), "Cannot describe group " + Printable.of(group));
-            return new Described(group, answer.groupState(), answer.members().size(), coordinator);
-        });
-    }
-
-    private Described consumer(String group, Node coordinator) {
-        return wire.ask(coordinator.id(), new ConsumerGroupDescribeRequestData().setGroupIds(List.of(group)), reply -> {
-            var answer =
-                    ((ConsumerGroupDescribeResponseData) reply.body()).groups().get(0);
-            wire.check(answer.errorCode(), answer.errorMessage(), "Cannot describe group " + Printable.of(group));
-            return new Described(group, answer.groupState(), answer.members().size(), coordinator);
-        });
+    private Described describe(String group, Node coordinator, Call<Map<String, Result<GroupDescription>>> call) {
+        GroupDescription described = wire.value(
+                wire.call(coordinator.id(), call).get(group), "Cannot describe group " + Printable.of(group));
+        return new Described(group, described.state(), described.members(), coordinator);
     }
 
     /** Committed offsets by partition, in order of topic and partition; a share group has others. */
@@ -110,42 +83,14 @@ public final class Groups {
     /** Committed offsets of a group that is not a share group. */
     public Map<TopicPartition, Long> committed(String group) {
         Node coordinator = wire.coordinator(GROUP_KEY, group);
-        int version = wire.version(coordinator.id(), ApiKeys.OFFSET_FETCH.id).orElse(0);
-        OffsetFetchRequestData request = new OffsetFetchRequestData();
-        if (version >= GROUPED_FROM) {
-            request.setGroups(
-                    List.of(new OffsetFetchRequestGroup().setGroupId(group).setTopics(null)));
-        } else {
-            request.setGroupId(group).setTopics(null);
-        }
-        return wire.read(
-                wire.connection(coordinator.id()).send(request, IDS_FROM - 1),
-                reply -> read((OffsetFetchResponseData) reply.body(), version, group));
-    }
-
-    private Map<TopicPartition, Long> read(OffsetFetchResponseData answer, int version, String group) {
+        Result<List<Fetched>> result = wire.call(coordinator.id(), GroupOffsetCalls.fetch(group, null, false))
+                .get(group);
         Map<TopicPartition, Long> offsets =
                 new TreeMap<>(Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition));
-        String what = "Cannot read the offsets of group " + Printable.of(group);
-        if (version >= GROUPED_FROM) {
-            answer.groups().forEach(of -> {
-                wire.check(of.errorCode(), null, what);
-                of.topics().forEach(topic -> topic.partitions().forEach(partition -> {
-                    if (partition.committedOffset() >= 0) {
-                        offsets.put(
-                                new TopicPartition(topic.name(), partition.partitionIndex()),
-                                partition.committedOffset());
-                    }
-                }));
-            });
-        } else {
-            wire.check(answer.errorCode(), null, what);
-            answer.topics().forEach(topic -> topic.partitions().forEach(partition -> {
-                if (partition.committedOffset() >= 0) {
-                    offsets.put(
-                            new TopicPartition(topic.name(), partition.partitionIndex()), partition.committedOffset());
-                }
-            }));
+        for (Fetched row : wire.value(result, "Cannot read the offsets of group " + Printable.of(group))) {
+            if (row.result().ok()) {
+                offsets.put(row.partition(), row.result().value().offset());
+            }
         }
         return offsets;
     }

@@ -4,6 +4,8 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.client.admin.LogCalls;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
@@ -15,8 +17,6 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.apache.kafka.common.errors.RetriableException;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
-import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -228,17 +228,15 @@ public final class PartitionWriter {
     }
 
     private void begin(int from) {
-        InitProducerIdRequestData request =
-                new InitProducerIdRequestData().setTransactionalId(null).setTransactionTimeoutMs(TIMEOUT_MS);
         long deadline = System.nanoTime() + patience.toNanos();
         Errors error;
         do {
-            error = wire.read(wire.client().sendToAny(request), reply -> {
-                InitProducerIdResponseData answer = (InitProducerIdResponseData) reply.body();
-                producerId = answer.producerId();
-                producerEpoch = answer.producerEpoch();
-                return Errors.forCode(answer.errorCode());
-            });
+            Result<LogCalls.ProducerId> result = wire.callAny(LogCalls.initProducerId(null, TIMEOUT_MS));
+            error = result.error();
+            if (result.ok()) {
+                producerId = result.value().id();
+                producerEpoch = result.value().epoch();
+            }
         } while (error.exception() instanceof RetriableException && System.nanoTime() < deadline && pause());
         if (error != Errors.NONE) {
             throw new NotStored(

@@ -2,13 +2,10 @@ package io.kagami.cli.wire;
 
 import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorResource;
+import io.kagami.protocol.client.admin.ConfigCalls;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 
 /** Reads the configs that mirrors set. */
 public final class StoredMirrors {
@@ -23,24 +20,15 @@ public final class StoredMirrors {
         // A listing also makes the broker catch up with the metadata.
         List<String> all =
                 wire.listMirrors().stream().map(MirrorListing::mirror).toList();
-        DescribeConfigsRequestData request = new DescribeConfigsRequestData();
-        for (String name : names.isEmpty() ? all : names) {
-            request.resources()
-                    .add(new DescribeConfigsResource()
-                            .setResourceType(MirrorResource.TYPE)
-                            .setResourceName(name)
-                            .setConfigurationKeys(null));
-        }
         Map<String, Map<String, String>> mirrors = new TreeMap<>();
-        for (DescribeConfigsResult result : wire.read(
-                wire.client().sendToAny(request), reply -> ((DescribeConfigsResponseData) reply.body()).results())) {
-            wire.check(result.errorCode(), result.errorMessage(), "Cannot describe mirror " + result.resourceName());
-            Map<String, String> configs = new TreeMap<>();
-            result.configs().stream()
-                    .filter(config -> config.configSource() == MirrorResource.SOURCE)
-                    .forEach(config -> configs.put(config.name(), config.isSensitive() ? null : config.value()));
-            mirrors.put(result.resourceName(), configs);
-        }
+        wire.callAny(ConfigCalls.describe(MirrorResource.TYPE, names.isEmpty() ? all : names, null))
+                .forEach((name, result) -> {
+                    Map<String, String> configs = new TreeMap<>();
+                    wire.value(result, "Cannot describe mirror " + name).stream()
+                            .filter(config -> config.source() == MirrorResource.SOURCE)
+                            .forEach(config -> configs.put(config.name(), config.value()));
+                    mirrors.put(name, configs);
+                });
         return mirrors;
     }
 }

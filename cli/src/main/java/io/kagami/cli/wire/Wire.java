@@ -20,6 +20,12 @@ import io.kagami.protocol.client.ConnectionClosed;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.client.admin.AdminDriver;
+import io.kagami.protocol.client.admin.AdminDriver.Job;
+import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.Endpoint;
+import io.kagami.protocol.client.admin.Limits;
+import io.kagami.protocol.client.admin.Result;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -30,12 +36,15 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** One cluster, asked with blocking calls from one thread. Failures are {@link Refused} and name the cluster and the reason. */
 public final class Wire implements AutoCloseable {
     private static final long WAIT_MARGIN_MS = 5_000;
+    private static final Limits<TopicPartition> LIMITS = Limits.keys(2_000);
 
     private final ClusterClient client;
     private final String address;
@@ -101,6 +110,59 @@ public final class Wire implements AutoCloseable {
     /** Sends to one broker on a connection of this wire; version 0 to max. What {@code read} returns must not refer to the reply. */
     public <T> T ask(int nodeId, ApiMessage request, Function<Reply, T> read) {
         return read(connection(nodeId).send(request), read);
+    }
+
+    /** Sends to one broker on a connection of this wire. */
+    public <R> R call(int nodeId, Call<R> call) {
+        return read(connection(nodeId).send(call.request(), call.versionMax()), call.read());
+    }
+
+    public <R> R callAny(Call<R> call) {
+        return read(Endpoint.anyOf(client).send(call.request(), call.versionMax()), call.read());
+    }
+
+    /** Sends each partition to its leader, one request at a time. Throws if a leader does not respond. */
+    <V> Map<TopicPartition, Result<V>> callLeaders(
+            Map<TopicPartition, Integer> leaders,
+            Function<List<TopicPartition>, Call<Map<TopicPartition, Result<V>>>> call) {
+        Map<TopicPartition, Result<V>> all = new HashMap<>();
+        new AdminDriver(new BlockingBrokers(), Runnable::run)
+                .toLeaders(
+                        leaders.keySet(),
+                        leaders::get,
+                        Job.collecting(LIMITS, batch -> batch.send(call.apply(batch.keys())), all::putAll));
+        for (Result<V> result : all.values()) {
+            if (result.failure() instanceof RuntimeException failure && !(failure instanceof ApiException)) {
+                throw failure;
+            }
+        }
+        return all;
+    }
+
+    /** Waits for each response, so that a driver stays on the caller's thread. */
+    private final class BlockingBrokers implements AdminDriver.Brokers {
+        @Override
+        public Endpoint broker(int id) {
+            return (request, versionMax) ->
+                    CompletableFuture.completedFuture(await(connection(id).send(request, versionMax)));
+        }
+
+        @Override
+        public Endpoint anyBroker() {
+            return (request, versionMax) -> CompletableFuture.completedFuture(
+                    await(Endpoint.anyOf(client).send(request, versionMax)));
+        }
+
+        @Override
+        public CompletableFuture<Node> coordinator(String group) {
+            return CompletableFuture.completedFuture(Wire.this.coordinator(Groups.GROUP_KEY, group));
+        }
+    }
+
+    /** Throws as {@link #check} does, unless the result has a value. */
+    public <V> V value(Result<V> result, String what) {
+        check(result.errorCode(), result.failure() == null ? result.message() : result.reason(), what);
+        return result.value();
     }
 
     /** The version in which that broker would be asked; empty when it does not know the api. */

@@ -45,17 +45,6 @@ public record AclFilter(
                 AclPermissionType.fromCode(filter.permissionType()));
     }
 
-    public DescribeAclsRequestData toDescribeRequest() {
-        return new DescribeAclsRequestData()
-                .setResourceTypeFilter(type)
-                .setResourceNameFilter(name)
-                .setPatternTypeFilter(pattern.code())
-                .setPrincipalFilter(principal)
-                .setHostFilter(host)
-                .setOperation(operation.code())
-                .setPermissionType(permission.code());
-    }
-
     public boolean hasUnknownCode() {
         return (type != ANY_TYPE && AclResource.fromCode(type).isEmpty())
                 || pattern.isUnknown()
