@@ -9,7 +9,10 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.config.PropertiesFile;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -20,18 +23,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.Callable;
-import java.util.function.Function;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
-import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
-import org.apache.kafka.common.protocol.ApiMessage;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -54,8 +45,6 @@ import picocli.CommandLine.Spec;
             "  kagami configs --describe --entity-type cluster-mirrors --entity-name prod"
         })
 final class ConfigsCommand implements Callable<Integer> {
-    private static final byte SET = 0;
-    private static final byte DELETE = 1;
 
     /** What has settings; the names are those of Kafka's tool. */
     private enum Entity {
@@ -214,29 +203,22 @@ final class ConfigsCommand implements Callable<Integer> {
     }
 
     /** A broker's own settings are known to that broker alone. */
-    private <T> T ask(Wire wire, ApiMessage request, Function<Reply, T> read) {
+    private <T> T ask(Wire wire, Call<T> call) {
         if (entity == Entity.BROKERS && !ofAll && name.matches("\\d{1,9}")) {
             int id = Integer.parseInt(name);
             if (wire.metadata(List.of()).node(id).isPresent()) {
-                return wire.ask(id, request, read);
+                return wire.call(id, call);
             }
         }
-        return wire.read(wire.client().sendToAny(request), read);
+        return wire.callAny(call);
     }
 
     private int describe(Wire wire) {
-        DescribeConfigsRequestData request = new DescribeConfigsRequestData()
-                .setResources(List.of(new DescribeConfigsResource()
-                        .setResourceType(entity.type)
-                        .setResourceName(resource())
-                        .setConfigurationKeys(null)));
-        DescribeConfigsResult result = ask(wire, request, reply -> ((DescribeConfigsResponseData) reply.body())
-                .results()
-                .get(0));
-        wire.check(result.errorCode(), result.errorMessage(), "Cannot describe " + named());
-        List<DescribeConfigsResourceResult> shown = result.configs().stream()
-                .filter(each -> all || setHere(each.configSource()))
-                .sorted(Comparator.comparing(DescribeConfigsResourceResult::name))
+        Result<List<ConfigEntry>> result = ask(wire, ConfigCalls.describe(entity.type, List.of(resource()), null))
+                .get(resource());
+        List<ConfigEntry> shown = wire.value(result, "Cannot describe " + named()).stream()
+                .filter(each -> all || setHere(each.source()))
+                .sorted(Comparator.comparing(ConfigEntry::name))
                 .toList();
         if (json) {
             screen.out()
@@ -246,23 +228,23 @@ final class ConfigsCommand implements Callable<Integer> {
             screen.err().println("No dynamic configs are set for " + named() + "; --all shows the defaults.");
         } else {
             Table table = new Table("KEY", "VALUE", "FROM");
-            shown.forEach(each -> table.row(each.name(), value(each), from(each.configSource())));
+            shown.forEach(each -> table.row(each.name(), value(each), from(each.source())));
             table.lines().forEach(screen.out()::println);
         }
         return Shell.DONE;
     }
 
-    private static Map<String, Object> jsonOf(DescribeConfigsResourceResult config) {
+    private static Map<String, Object> jsonOf(ConfigEntry config) {
         Map<String, Object> map = new LinkedHashMap<>();
         map.put("key", config.name());
-        map.put("value", config.isSensitive() ? null : config.value());
-        map.put("from", from(config.configSource()));
+        map.put("value", config.value());
+        map.put("from", from(config.source()));
         map.put("readOnly", config.readOnly());
         return map;
     }
 
-    private static String value(DescribeConfigsResourceResult config) {
-        return config.isSensitive() ? "(hidden)" : config.value() == null ? "" : config.value();
+    private static String value(ConfigEntry config) {
+        return config.sensitive() ? "(hidden)" : config.value() == null ? "" : config.value();
     }
 
     /** By Kafka's number for who has set a value. */
@@ -319,22 +301,8 @@ final class ConfigsCommand implements Callable<Integer> {
 
     /** Returns the broker's note, or null. */
     private String alterConfigs(Wire wire, Map<String, String> wanted) {
-        AlterConfigsResource resource =
-                new AlterConfigsResource().setResourceType(entity.type).setResourceName(resource());
-        wanted.forEach((key, value) -> resource.configs()
-                .add(new AlterableConfig().setName(key).setConfigOperation(SET).setValue(value)));
-        delete.forEach(key -> resource.configs()
-                .add(new AlterableConfig()
-                        .setName(key)
-                        .setConfigOperation(DELETE)
-                        .setValue(null)));
-        IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
-        request.resources().add(resource);
-        AlterConfigsResourceResponse answer =
-                ask(wire, request, reply -> ((IncrementalAlterConfigsResponseData) reply.body())
-                        .responses()
-                        .get(0));
-        checkAltered(wire, answer.errorCode(), answer.errorMessage());
-        return answer.errorMessage();
+        Result<Void> result = ask(wire, ConfigCalls.alter(entity.type, resource(), wanted, delete, false));
+        checkAltered(wire, result.errorCode(), result.message());
+        return result.message();
     }
 }

@@ -5,13 +5,13 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.client.admin.LogCalls;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.apache.kafka.common.message.DescribeLogDirsRequestData;
-import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 
 /**
  * Compares what a start would copy with the destination's free disk space.
@@ -26,16 +26,12 @@ record DiskForecast(long bytes, int replicationFactor, Map<Integer, Long> freeBy
         Map<Integer, Long> free = new TreeMap<>();
         try {
             for (int broker : wire.metadata(List.of()).nodes().keySet()) {
-                DescribeLogDirsResponseData response =
-                        wire.read(wire.client().send(broker, new DescribeLogDirsRequestData()), reply ->
-                                (DescribeLogDirsResponseData) reply.body());
+                Result<List<LogCalls.Directory>> result = wire.call(broker, LogCalls.directories(List.of()));
                 wire.check(
-                        response.errorCode(),
-                        "DESCRIBE on the cluster is needed",
-                        "Cannot describe the log directories");
+                        result.errorCode(), "DESCRIBE on the cluster is needed", "Cannot describe the log directories");
                 // Directories of the same total size are taken to share a file system.
                 Map<Long, Long> byDisk = new HashMap<>();
-                response.results().stream()
+                result.value().stream()
                         .filter(directory -> directory.usableBytes() >= 0)
                         .forEach(directory -> byDisk.put(directory.totalBytes(), directory.usableBytes()));
                 free.put(

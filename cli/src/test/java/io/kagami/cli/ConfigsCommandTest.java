@@ -99,6 +99,10 @@ class ConfigsCommandTest {
                     .isNull();
             return new DescribeConfigsResponseData()
                     .setResults(List.of(new DescribeConfigsResult()
+                            .setResourceName(((DescribeConfigsRequestData) request)
+                                    .resources()
+                                    .get(0)
+                                    .resourceName())
                             .setConfigs(List.of(
                                     config("salvage", "true", 5),
                                     config("bootstrap.servers", "a:1", MirrorResource.SOURCE)))));

@@ -94,13 +94,14 @@ final class FakeLog implements ClusterClient {
         ListOffsetsPartitionResponse offset =
                 new ListOffsetsPartitionResponse().setOffset(timestamp == -2 ? startOffset : lastStableOffset);
         return reply(new ListOffsetsResponseData()
-                .setTopics(List.of(new ListOffsetsTopicResponse().setPartitions(List.of(offset)))));
+                .setTopics(List.of(new ListOffsetsTopicResponse().setName("t").setPartitions(List.of(offset)))));
     }
 
     @Override
     public CompletableFuture<Reply> sendToAny(ApiMessage request) {
-        return reply(
-                new DescribeConfigsResponseData().setResults(List.of(new DescribeConfigsResult().setConfigs(configs))));
+        return reply(new DescribeConfigsResponseData()
+                .setResults(
+                        List.of(new DescribeConfigsResult().setResourceName("t").setConfigs(configs))));
     }
 
     @Override

@@ -6,6 +6,12 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.Reply;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.GroupOffsetCalls;
+import io.kagami.protocol.client.admin.LogCalls;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.admin.TopicCalls;
+import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -24,26 +30,8 @@ import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopicCollection;
 import org.apache.kafka.common.message.AddPartitionsToTxnResponseData;
-import org.apache.kafka.common.message.CreateTopicsRequestData;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopicConfig;
-import org.apache.kafka.common.message.CreateTopicsResponseData;
-import org.apache.kafka.common.message.DeleteRecordsRequestData;
-import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsPartition;
-import org.apache.kafka.common.message.DeleteRecordsRequestData.DeleteRecordsTopic;
-import org.apache.kafka.common.message.DeleteRecordsResponseData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
-import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
-import org.apache.kafka.common.message.InitProducerIdRequestData;
-import org.apache.kafka.common.message.InitProducerIdResponseData;
-import org.apache.kafka.common.message.OffsetCommitRequestData;
-import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
-import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
-import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -56,13 +44,11 @@ import org.apache.kafka.common.protocol.Errors;
 final class SourceWriter {
     private static final byte GROUP = 0;
     private static final byte TRANSACTION = 1;
-    private static final byte TOPIC_RESOURCE = 2;
 
     // the last versions in which topics have names and transactions their own calls; every broker since 2.1 has them
     private static final int PRODUCE_MAX = 8;
     private static final int ADD_PARTITIONS_MAX = 3;
     private static final int END_TXN_MAX = 3;
-    private static final int OFFSET_COMMIT_MAX = 7;
 
     private static final int IN_FLIGHT_MAX = 8;
     private static final int ATTEMPTS_MAX = 100;
@@ -91,19 +77,8 @@ final class SourceWriter {
 
     /** Creates the topic and waits until all its partitions have leaders. */
     void create(String topic, int partitions, Map<String, String> configs) {
-        CreatableTopic creatable =
-                new CreatableTopic().setName(topic).setNumPartitions(partitions).setReplicationFactor((short) 1);
-        configs.forEach((key, value) ->
-                creatable.configs().add(new CreatableTopicConfig().setName(key).setValue(value)));
-        CreateTopicsRequestData request = new CreateTopicsRequestData().setTimeoutMs(TIMEOUT_MS);
-        request.topics().add(creatable);
-        wire.read(wire.client().sendToAny(request), reply -> {
-            ((CreateTopicsResponseData) reply.body())
-                    .topics()
-                    .forEach(result ->
-                            wire.check(result.errorCode(), result.errorMessage(), "Cannot create topic " + topic));
-            return null;
-        });
+        NewTopic wanted = new NewTopic(topic, partitions, 1, configs);
+        wire.value(wire.callAny(TopicCalls.create(wanted, false, TIMEOUT_MS)), "Cannot create topic " + topic);
         retry("find the leaders of topic " + topic, () -> learnLeaders(topic, partitions));
     }
 
@@ -163,19 +138,20 @@ final class SourceWriter {
 
     /** @param transactionalId null for an idempotent producer without transactions */
     Producer initProducer(String transactionalId) {
-        InitProducerIdRequestData request = new InitProducerIdRequestData()
-                .setTransactionalId(transactionalId)
-                .setTransactionTimeoutMs(60_000);
         int coordinator = transactionalId == null ? anyBroker() : coordinator(TRANSACTION, transactionalId);
         Producer[] producer = new Producer[1];
-        retry(
-                "get a producer id",
-                () -> wire.ask(coordinator, request, reply -> {
-                    InitProducerIdResponseData answer = (InitProducerIdResponseData) reply.body();
-                    producer[0] =
-                            new Producer(transactionalId, coordinator, answer.producerId(), answer.producerEpoch());
-                    return Errors.forCode(answer.errorCode());
-                }));
+        retry("get a producer id", () -> {
+            Result<LogCalls.ProducerId> result =
+                    wire.call(coordinator, LogCalls.initProducerId(transactionalId, 60_000));
+            if (result.ok()) {
+                producer[0] = new Producer(
+                        transactionalId,
+                        coordinator,
+                        result.value().id(),
+                        result.value().epoch());
+            }
+            return result.error();
+        });
         return producer[0];
     }
 
@@ -218,56 +194,31 @@ final class SourceWriter {
 
     /** Commits as a consumer that assigns its partitions itself does. */
     void commit(String group, String topic, Map<Integer, Long> offsets) {
-        OffsetCommitRequestTopic of = new OffsetCommitRequestTopic().setName(topic);
-        offsets.forEach((partition, offset) -> of.partitions()
-                .add(new OffsetCommitRequestPartition()
-                        .setPartitionIndex(partition)
-                        .setCommittedOffset(offset)
-                        .setCommittedMetadata("")));
-        OffsetCommitRequestData request =
-                new OffsetCommitRequestData().setGroupId(group).setTopics(List.of(of));
+        Map<TopicPartition, GroupOffsetCalls.Offset> rows = new HashMap<>();
+        offsets.forEach((partition, offset) ->
+                rows.put(new TopicPartition(topic, partition), new GroupOffsetCalls.Offset(offset, -1, "")));
         int coordinator = coordinator(GROUP, group);
         retry(
                 "commit for group " + group,
-                () -> ask(coordinator, request, OFFSET_COMMIT_MAX, reply -> ((OffsetCommitResponseData) reply.body())
-                        .topics().stream()
-                                .flatMap(result -> result.partitions().stream())
-                                .map(result -> Errors.forCode(result.errorCode()))
-                                .filter(error -> error != Errors.NONE)
-                                .findFirst()
-                                .orElse(Errors.NONE)));
+                () -> wire.call(coordinator, GroupOffsetCalls.commit(group, rows)).values().stream()
+                        .map(Result::error)
+                        .filter(error -> error != Errors.NONE)
+                        .findFirst()
+                        .orElse(Errors.NONE));
     }
 
     /** Moves the start of a partition's log. */
     void deleteRecords(String topic, int partition, long beforeOffset) {
-        DeleteRecordsRequestData request = new DeleteRecordsRequestData()
-                .setTimeoutMs(TIMEOUT_MS)
-                .setTopics(List.of(new DeleteRecordsTopic()
-                        .setName(topic)
-                        .setPartitions(List.of(new DeleteRecordsPartition()
-                                .setPartitionIndex(partition)
-                                .setOffset(beforeOffset)))));
-        int leader = leaders.get(new TopicPartition(topic, partition));
-        wire.ask(leader, request, reply -> {
-            ((DeleteRecordsResponseData) reply.body()).topics().forEach(result -> result.partitions()
-                    .forEach(of -> wire.check(of.errorCode(), null, "Cannot delete records of " + topic)));
-            return null;
-        });
+        TopicPartition key = new TopicPartition(topic, partition);
+        wire.value(
+                wire.call(leaders.get(key), LogCalls.deleteRecords(key, beforeOffset, TIMEOUT_MS)),
+                "Cannot delete records of " + topic);
     }
 
     void setConfig(String topic, String key, String value) {
-        AlterConfigsResource resource =
-                new AlterConfigsResource().setResourceType(TOPIC_RESOURCE).setResourceName(topic);
-        resource.configs().add(new AlterableConfig().setName(key).setValue(value));
-        IncrementalAlterConfigsRequestData request = new IncrementalAlterConfigsRequestData();
-        request.resources().add(resource);
-        wire.read(wire.client().sendToAny(request), reply -> {
-            ((IncrementalAlterConfigsResponseData) reply.body())
-                    .responses()
-                    .forEach(result -> wire.check(
-                            result.errorCode(), result.errorMessage(), "Cannot set " + key + " of topic " + topic));
-            return null;
-        });
+        wire.value(
+                wire.callAny(ConfigCalls.alter(ConfigCalls.TOPIC, topic, Map.of(key, value), List.of(), false)),
+                "Cannot set " + key + " of topic " + topic);
     }
 
     RawLog read(String topic, int partition) {

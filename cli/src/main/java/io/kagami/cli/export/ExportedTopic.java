@@ -1,6 +1,9 @@
 package io.kagami.cli.export;
 
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.status.CommandText;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -9,16 +12,9 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.message.DescribeConfigsRequestData;
-import org.apache.kafka.common.message.DescribeConfigsRequestData.DescribeConfigsResource;
-import org.apache.kafka.common.message.DescribeConfigsResponseData;
-import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 
 /** What was exported of a topic, and how to create it on Kafka. */
 public record ExportedTopic(String name, Map<String, String> configs, List<PartitionExport.Result> partitions) {
-    private static final byte TOPIC_SOURCE = 1;
-    private static final byte DEFAULT_SOURCE = 5;
 
     /** With Kafka's own defaults for these, it could delete the loaded records. */
     private static final Set<String> ALWAYS = Set.of("cleanup.policy", "retention.ms", "retention.bytes");
@@ -37,25 +33,15 @@ public record ExportedTopic(String name, Map<String, String> configs, List<Parti
 
     /** The configs that the topic should have on Kafka. */
     public static Map<String, String> configsOf(Wire wire, String topic) {
-        DescribeConfigsRequestData request = new DescribeConfigsRequestData()
-                .setResources(List.of(new DescribeConfigsResource()
-                        .setResourceType(ConfigResource.Type.TOPIC.id())
-                        .setResourceName(topic)
-                        .setConfigurationKeys(null)));
-        DescribeConfigsResult result = wire.read(
-                wire.client().sendToAny(request),
-                reply -> ((DescribeConfigsResponseData) reply.body()).results().get(0));
-        wire.check(
-                result.errorCode(),
-                result.errorMessage(),
-                "The export needs DescribeConfigs on topic " + topic + ", which failed");
+        Result<List<ConfigEntry>> result = wire.callAny(ConfigCalls.describe(ConfigCalls.TOPIC, List.of(topic), null))
+                .get(topic);
         Map<String, String> configs = new TreeMap<>();
-        result.configs().stream()
+        wire.value(result, "The export needs DescribeConfigs on topic " + topic + ", which failed").stream()
                 .filter(config ->
                         config.value() != null && !LOCAL.matcher(config.name()).matches())
                 .filter(config -> ALWAYS.contains(config.name())
-                        || config.configSource() == TOPIC_SOURCE
-                        || (INHERITED.contains(config.name()) && config.configSource() != DEFAULT_SOURCE))
+                        || config.source() == ConfigEntry.TOPIC_OVERRIDE
+                        || (INHERITED.contains(config.name()) && config.source() != ConfigEntry.DEFAULT))
                 .forEach(config -> configs.put(config.name(), config.value()));
         return configs;
     }

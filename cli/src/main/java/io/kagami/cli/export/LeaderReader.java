@@ -4,6 +4,9 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.client.admin.OffsetCalls;
+import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.client.admin.Result;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -14,23 +17,17 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
-import org.apache.kafka.common.message.ListOffsetsRequestData;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
-import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
-import org.apache.kafka.common.message.ListOffsetsResponseData;
-import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Sends {@code read_committed} requests for one partition, and follows its leader. Blocks; for one thread. */
 final class LeaderReader {
-    private static final long EARLIEST = -2;
-    private static final long LATEST = -1;
     private static final int FETCH_BYTES = 4 << 20;
     private static final int BACKOFF_MS = 250;
     private static final int SILENT_RETRIES = 3;
@@ -58,32 +55,21 @@ final class LeaderReader {
     }
 
     long startOffset() {
-        return listOffset(EARLIEST);
+        return listOffset(OffsetQuery.LOG_START);
     }
 
     long lastStableOffset() {
-        return listOffset(LATEST);
+        return listOffset(OffsetQuery.LAST_STABLE);
     }
 
-    private long listOffset(long timestamp) {
+    private long listOffset(OffsetQuery query) {
+        TopicPartition key = new TopicPartition(topic.name(), partition.partition());
         return retry(() -> {
-            ListOffsetsPartition wanted = new ListOffsetsPartition()
-                    .setPartitionIndex(partition.partition())
-                    .setCurrentLeaderEpoch(partition.leaderEpoch())
-                    .setTimestamp(timestamp);
-            ListOffsetsRequestData request = new ListOffsetsRequestData()
-                    .setReplicaId(-1)
-                    .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
-                    .setTopics(
-                            List.of(new ListOffsetsTopic().setName(topic.name()).setPartitions(List.of(wanted))));
-            ListOffsetsPartitionResponse result =
-                    wire.ask(partition.leader(), request, reply -> ((ListOffsetsResponseData) reply.body())
-                            .topics()
-                            .get(0)
-                            .partitions()
-                            .get(0));
+            Result<Long> result = wire.call(
+                            partition.leader(), OffsetCalls.list(List.of(key), query, same -> partition.leaderEpoch()))
+                    .get(key);
             check(result.errorCode());
-            return result.offset();
+            return result.value();
         });
     }
 
