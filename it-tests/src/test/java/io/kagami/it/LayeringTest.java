@@ -20,6 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
@@ -364,6 +366,28 @@ class LayeringTest {
                 .should()
                 .accessTargetWhere(bypassesThePlatform)
                 .check(MAIN);
+    }
+
+    /** The broker's calls between its own nodes are exempt. So are fetches and ordered writes, which keep their own connections. */
+    @Test
+    void eachAdminRequestToAnotherClusterIsBuiltInOneClass() {
+        String notAdmin = "(ApiVersions|Sasl.*|Fetch|Produce|AddPartitionsToTxn|EndTxn|WriteTxnMarkers)RequestData";
+        Map<String, Set<String>> builders = new TreeMap<>();
+        MAIN.stream()
+                .filter(c -> !inside(c, "io.kagami.broker"))
+                .flatMap(c -> c.getCodeUnitAccessesFromSelf().stream())
+                .filter(access -> access.getName().equals("<init>"))
+                .forEach(access -> builders.computeIfAbsent(
+                                access.getTargetOwner().getSimpleName(), name -> new TreeSet<>())
+                        .add(outermost(access.getOriginOwner()).getFullName()));
+        builders.keySet().removeIf(name -> !name.endsWith("RequestData") || name.matches(notAdmin));
+        assertThat(builders)
+                .containsKeys("ListOffsetsRequestData", "DescribeConfigsRequestData")
+                .allSatisfy((request, classes) -> assertThat(classes)
+                        .as(request)
+                        .singleElement()
+                        .asString()
+                        .startsWith("io.kagami.protocol.client."));
     }
 
     /** The platform's clock has another origin, so a difference between the two means nothing. */
