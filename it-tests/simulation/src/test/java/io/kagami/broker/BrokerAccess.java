@@ -1,6 +1,10 @@
 package io.kagami.broker;
 
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.core.cluster.PartitionId;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
+import io.kagami.broker.core.replication.ReplicaState;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.repair.Repairs;
 import io.kagami.log.disk.Disk;
@@ -10,6 +14,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.time.InstantSource;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
 
@@ -43,6 +48,17 @@ public final class BrokerAccess {
 
     public static Repairs repairs(Broker broker) {
         return (Repairs) field(broker, "repairs");
+    }
+
+    /** @param proposed the broker epochs of the members of an ISR change that awaits its outcome */
+    public record Leadership(PartitionId id, PartitionImage image, Map<Integer, Long> proposed) {}
+
+    public static Leadership leadership(ReplicaState state) {
+        IsrChange proposed = (IsrChange) field(state, "proposed");
+        return new Leadership(
+                (PartitionId) field(state, "id"),
+                (PartitionImage) field(state, "image"),
+                proposed == null ? Map.of() : proposed.members());
     }
 
     private static Object field(Object owner, String name) {

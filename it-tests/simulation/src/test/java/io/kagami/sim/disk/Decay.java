@@ -29,7 +29,7 @@ public final class Decay {
         return inode(file).originals.navigableKeySet();
     }
 
-    private static FileInode inode(Path file) {
+    static FileInode inode(Path file) {
         return (FileInode) find(file);
     }
 

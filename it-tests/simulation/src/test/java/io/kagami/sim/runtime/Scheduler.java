@@ -31,6 +31,7 @@ public final class Scheduler implements AutoCloseable {
     private final Strand driver = new Strand(Thread.currentThread());
     private final SplittableRandom random;
     private final Trace trace = new Trace(this::nowMs);
+    private final Hooks hooks = new Hooks();
     private final Monitors monitors = new Monitors(this);
 
     private volatile Strand running = driver;
@@ -97,6 +98,10 @@ public final class Scheduler implements AutoCloseable {
     /** The number of queued events, including cancelled ones that are not due yet. */
     public int queuedEvents() {
         return events.size();
+    }
+
+    public Hooks hooks() {
+        return hooks;
     }
 
     public Trace trace() {

@@ -58,7 +58,7 @@ public final class SimAgent implements ClassFileTransformer {
             return rewrite(bytes, FixedSalt::new);
         }
         boolean kagami = name != null && name.startsWith("io/kagami/") && !name.startsWith("io/kagami/sim/runtime/");
-        return kagami ? rewrite(bytes, WaitRewriter::new) : null;
+        return kagami ? rewrite(bytes, next -> new HookRewriter(name, new WaitRewriter(next))) : null;
     }
 
     private static byte[] rewrite(byte[] bytes, UnaryOperator<ClassVisitor> rewriter) {

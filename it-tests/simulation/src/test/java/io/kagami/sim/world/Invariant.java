@@ -10,6 +10,10 @@ public enum Invariant {
     METADATA,
     /** Within the fault budget, an acknowledged or visible record stays. */
     DURABILITY,
+    /** A Raft entry or a mirror state is flushed before it is acknowledged. */
+    FLUSHED,
+    /** A log's producer state describes no batch beyond its end. */
+    PRODUCER_STATE,
     /** An offset has one record, on every replica and at all times, and a record has one offset. */
     CONSISTENCY,
     /** No record of an aborted or open transaction is visible. */
@@ -71,5 +75,17 @@ public enum Invariant {
     /** The producers of a forwarded topic get only errors after which they can send the same batch again. */
     RETRIABLE_ERRORS,
     /** After a drain, no forwarded write lands on the source. After a failed one, forwarding is open. */
-    CLEAN_SWITCH
+    CLEAN_SWITCH,
+    /** A receipt's figures agree with what the source had and what the destination lacks. */
+    HONEST_RECEIPT,
+    /** A dry run changes nothing, and if nothing else does, the command has the same result. */
+    HONEST_DRY_RUN,
+    /** Without {@code --force}, a failover keeps every source record that the destination has had. */
+    GUARDED_FAILOVER,
+    /** No command or config change keeps a forwarded topic from accepting writes. */
+    OPEN_FORWARDING,
+    /** After a stop, a new producer gets no ID that a mirrored batch may have. */
+    FRESH_PRODUCER_IDS,
+    /** Once the faults have ended, the remedies that the notices name lead to a mirrored or a writable topic. */
+    NO_DEAD_END
 }

@@ -34,6 +34,7 @@ public final class Node {
     private final Machine machine;
     private final Scheduler scheduler;
     private final MetadataAuditor auditor;
+    private final StepAudit steps;
     private final Map<String, String> settings = new TreeMap<>();
     private MachineProcess process;
     private Broker broker;
@@ -42,7 +43,8 @@ public final class Node {
     private boolean stopping;
     private Predicate<Throwable> expectedFailure = failure -> false;
 
-    Node(int id, Machine machine, Scheduler scheduler, MetadataAuditor auditor) {
+    Node(int id, Machine machine, Scheduler scheduler, MetadataAuditor auditor, StepAudit steps) {
+        this.steps = steps;
         this.auditor = auditor;
         this.id = id;
         this.machine = machine;
@@ -175,8 +177,11 @@ public final class Node {
                 .whenComplete((result, failure) -> {
                     if (failure == null) {
                         broker = result;
-                        started.spawn("audit", () -> BrokerAccess.cluster(result)
-                                .listen((before, after) -> auditor.check(after)));
+                        started.spawn(
+                                "audit", () -> BrokerAccess.cluster(result).listen((before, after) -> {
+                                    auditor.check(after);
+                                    steps.onApplied(this, after);
+                                }));
                     } else {
                         exit(started, "The start failed", failure);
                     }

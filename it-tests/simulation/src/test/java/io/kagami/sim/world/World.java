@@ -42,11 +42,13 @@ public final class World {
     private final List<Node> nodes = new ArrayList<>();
 
     private final MetadataAuditor metadata = new MetadataAuditor();
+    private final StepAudit steps;
     private String description = "";
 
     private World(Scheduler scheduler) {
         this.scheduler = scheduler;
         this.network = new Network(scheduler);
+        this.steps = new StepAudit(scheduler, nodes);
     }
 
     /**
@@ -116,7 +118,8 @@ public final class World {
     /** Adds nodes with the ids from 1, of which the first are the voters, and waits until all are ready. One node runs standalone. */
     public void startCluster(int size, int voters, Map<String, String> settings) {
         for (int id = 1; id <= size; id++) {
-            nodes.add(new Node(id, newMachine("node " + id, "/etc", Node.DATA, Node.METADATA), scheduler, metadata));
+            nodes.add(new Node(
+                    id, newMachine("node " + id, "/etc", Node.DATA, Node.METADATA), scheduler, metadata, steps));
         }
         String quorum = nodes.stream()
                 .limit(voters)
@@ -157,8 +160,8 @@ public final class World {
      * @param port must differ from that of any cluster that mirrors it, because all addresses are loopback addresses
      */
     public Node startOtherCluster(String clusterId, int port, Map<String, String> settings) {
-        Node node =
-                new Node(1, newMachine(clusterId, "/etc", Node.DATA, Node.METADATA), scheduler, new MetadataAuditor());
+        Node node = new Node(
+                1, newMachine(clusterId, "/etc", Node.DATA, Node.METADATA), scheduler, new MetadataAuditor(), steps);
         node.settings().putAll(SETTINGS);
         node.settings()
                 .putAll(Map.of(

@@ -1,0 +1,96 @@
+package io.kagami.sim.runtime;
+
+import java.util.HashMap;
+import java.util.Map;
+import org.objectweb.asm.ClassVisitor;
+import org.objectweb.asm.FieldVisitor;
+import org.objectweb.asm.MethodVisitor;
+import org.objectweb.asm.Opcodes;
+
+/** Inserts the calls of {@link Hooks} for each {@link Probe} and {@link Threshold}. */
+final class HookRewriter extends ClassVisitor {
+    private static final String HOOKS = "io/kagami/sim/runtime/Hooks";
+
+    private final String type;
+    private final Map<String, Object> constants = new HashMap<>();
+
+    HookRewriter(String type, ClassVisitor next) {
+        super(Opcodes.ASM9, next);
+        this.type = type;
+    }
+
+    @Override
+    public FieldVisitor visitField(int access, String name, String descriptor, String signature, Object value) {
+        constants.put(name, value);
+        return super.visitField(access, name, descriptor, signature, value);
+    }
+
+    @Override
+    public MethodVisitor visitMethod(int access, String name, String descriptor, String signature, String[] thrown) {
+        MethodVisitor method = super.visitMethod(access, name, descriptor, signature, thrown);
+        for (Probe probe : Probe.values()) {
+            if (probe.type.equals(type) && probe.method.equals(name)) {
+                method = new Returns(probe, method);
+            }
+        }
+        for (Threshold threshold : Threshold.values()) {
+            if (threshold.type.equals(type) && threshold.method.equals(name)) {
+                method = new Constant(threshold, constants.get(threshold.name()), method);
+            }
+        }
+        return method;
+    }
+
+    private static final class Returns extends MethodVisitor {
+        private final Probe probe;
+
+        Returns(Probe probe, MethodVisitor next) {
+            super(Opcodes.ASM9, next);
+            this.probe = probe;
+        }
+
+        @Override
+        public void visitInsn(int opcode) {
+            if (opcode == Opcodes.RETURN || opcode == Opcodes.ARETURN) {
+                super.visitInsn(opcode == Opcodes.RETURN ? Opcodes.ACONST_NULL : Opcodes.DUP);
+                super.visitVarInsn(Opcodes.ALOAD, 0);
+                super.visitIntInsn(Opcodes.BIPUSH, probe.ordinal());
+                super.visitMethodInsn(
+                        Opcodes.INVOKESTATIC, HOOKS, "onReturn", "(Ljava/lang/Object;Ljava/lang/Object;I)V", false);
+            }
+            super.visitInsn(opcode);
+        }
+    }
+
+    private static final class Constant extends MethodVisitor {
+        private final Threshold threshold;
+        private final Object original;
+
+        Constant(Threshold threshold, Object original, MethodVisitor next) {
+            super(Opcodes.ASM9, next);
+            this.threshold = threshold;
+            this.original = original;
+        }
+
+        @Override
+        public void visitIntInsn(int opcode, int operand) {
+            super.visitIntInsn(opcode, operand);
+            if (opcode != Opcodes.NEWARRAY) {
+                replace(operand);
+            }
+        }
+
+        @Override
+        public void visitLdcInsn(Object value) {
+            super.visitLdcInsn(value);
+            replace(value);
+        }
+
+        private void replace(Object loaded) {
+            if (loaded.equals(original)) {
+                super.visitIntInsn(Opcodes.BIPUSH, threshold.ordinal());
+                super.visitMethodInsn(Opcodes.INVOKESTATIC, HOOKS, "threshold", "(II)I", false);
+            }
+        }
+    }
+}

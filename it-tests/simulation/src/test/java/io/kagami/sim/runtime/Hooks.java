@@ -1,0 +1,39 @@
+package io.kagami.sim.runtime;
+
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.function.BiConsumer;
+
+/** The probes and thresholds of one simulation. {@link HookRewriter} makes the product call the static methods. */
+public final class Hooks {
+    private static final Probe[] PROBES = Probe.values();
+    private static final Threshold[] THRESHOLDS = Threshold.values();
+
+    private final Map<Probe, BiConsumer<Object, Object>> watchers = new EnumMap<>(Probe.class);
+    private final Map<Threshold, Integer> thresholds = new EnumMap<>(Threshold.class);
+
+    Hooks() {}
+
+    /** The watcher gets the method's receiver and its result, or null. It runs in the node's task, so it must not wait or use the node's files. */
+    public void watch(Probe probe, BiConsumer<Object, Object> watcher) {
+        watchers.merge(probe, watcher, BiConsumer::andThen);
+    }
+
+    public void lower(Threshold threshold, int value) {
+        thresholds.put(threshold, value);
+    }
+
+    public static void onReturn(Object result, Object receiver, int probe) {
+        Scheduler scheduler = Scheduler.current();
+        if (scheduler != null && scheduler.hooks().watchers.containsKey(PROBES[probe])) {
+            scheduler.hooks().watchers.get(PROBES[probe]).accept(receiver, result);
+        }
+    }
+
+    public static int threshold(int original, int threshold) {
+        Scheduler scheduler = Scheduler.current();
+        return scheduler == null
+                ? original
+                : scheduler.hooks().thresholds.getOrDefault(THRESHOLDS[threshold], original);
+    }
+}

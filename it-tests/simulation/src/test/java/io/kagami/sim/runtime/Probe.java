@@ -1,0 +1,21 @@
+package io.kagami.sim.runtime;
+
+/** A method of the product whose returns a check can {@linkplain Hooks#watch watch}. No request shows these moments. */
+public enum Probe {
+    HIGH_WATERMARK("broker/core/replication/ReplicaState", "advance"),
+    ISR_PROPOSAL("broker/core/replication/ReplicaState", "isrChange"),
+    LOG_CHANGE("log/SegmentedLog", "publish"),
+    TRUNCATION("log/SegmentedLog", "truncateTo"),
+    STATE_WRITE("broker/mirror/shard/LedShards$Shard", "submit"),
+    JOURNAL_APPEND("log/OffsetJournal", "append"),
+    BACKLOG_APPEND("log/SegmentedLog", "appendBacklog"),
+    SEGMENT_REOPEN("log/segment/SegmentFiles", "reopen");
+
+    final String type;
+    final String method;
+
+    Probe(String type, String method) {
+        this.type = "io/kagami/" + type;
+        this.method = method;
+    }
+}

@@ -1,0 +1,17 @@
+package io.kagami.sim.runtime;
+
+/** An {@code int} constant of the product that a simulation is too small to reach, and that a seed can {@linkplain Hooks#lower lower}. */
+public enum Threshold {
+    JOURNAL_LOGS_MIN("log/OffsetFiles", "store"),
+    BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored");
+
+    final String type;
+
+    /** The compiler has inlined the constant, so it is replaced by its value in this method. */
+    final String method;
+
+    Threshold(String type, String method) {
+        this.type = "io/kagami/" + type;
+        this.method = method;
+    }
+}

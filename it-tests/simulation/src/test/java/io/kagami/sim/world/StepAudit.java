@@ -1,0 +1,135 @@
+package io.kagami.sim.world;
+
+import io.kagami.broker.BrokerAccess;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.PartitionImage;
+import io.kagami.broker.core.replication.ReplicaState;
+import io.kagami.broker.mirror.shard.LedShards;
+import io.kagami.broker.partition.Replica;
+import io.kagami.log.PartitionLog;
+import io.kagami.sim.disk.PageCache;
+import io.kagami.sim.runtime.Hooks;
+import io.kagami.sim.runtime.Probe;
+import io.kagami.sim.runtime.Scheduler;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
+
+/** The rules that hold at each step of every simulation. A broken one loses a record only if a rare fault follows at once. */
+final class StepAudit {
+    /** A frame of the Raft log has a magic, a length, a CRC and a count before the index of its first entry. */
+    private static final int FRAME_MAGIC = 0x4B524652;
+
+    private static final int FIRST_INDEX_POSITION = 16;
+
+    private final Scheduler scheduler;
+    private final List<Node> nodes;
+
+    /** @param nodes a view of the cluster's nodes */
+    StepAudit(Scheduler scheduler, List<Node> nodes) {
+        this.scheduler = scheduler;
+        this.nodes = nodes;
+        Hooks hooks = scheduler.hooks();
+        hooks.watch(Probe.HIGH_WATERMARK, (state, none) -> checkIsr((ReplicaState) state));
+        hooks.watch(Probe.ISR_PROPOSAL, (state, proposal) -> checkIsr((ReplicaState) state));
+        hooks.watch(Probe.LOG_CHANGE, (log, none) -> checkProducersEnd((PartitionLog) log));
+        hooks.watch(Probe.TRUNCATION, (log, none) -> checkProducers((PartitionLog) log));
+        hooks.watch(Probe.STATE_WRITE, (shard, outcome) -> running().ifPresent(node -> ((CompletionStage<?>) outcome)
+                .thenRun(() -> checkFlushed(node, (LedShards.Shard<?, ?>) shard))));
+    }
+
+    private Optional<Node> running() {
+        return nodes.stream()
+                .filter(node -> node.process() == scheduler.process())
+                .findAny();
+    }
+
+    /** A node flushes a Raft entry before it acknowledges it, and so before it applies it. */
+    void onApplied(Node node, ClusterImage image) {
+        for (Path file : NodeFiles.below(node, node.settings().get("metadata.log.dir"))) {
+            ByteBuffer tail =
+                    NodeFiles.kind(file).equals("log-.raft") ? PageCache.unflushed(file) : ByteBuffer.allocate(0);
+            require(
+                    tail.limit() < FIRST_INDEX_POSITION + Long.BYTES
+                            || tail.getInt(0) != FRAME_MAGIC
+                            || tail.getLong(FIRST_INDEX_POSITION) > image.index(),
+                    Invariant.FLUSHED,
+                    () -> node + " has applied entry " + image.index() + ", but not flushed entry "
+                            + tail.getLong(FIRST_INDEX_POSITION));
+        }
+    }
+
+    /** A leader appends the next batch only after it has responded, so nothing may be unflushed at a response. */
+    private void checkFlushed(Node node, LedShards.Shard<?, ?> shard) {
+        TopicPartition partition =
+                new TopicPartition(shard.partition().topic(), shard.partition().partition());
+        require(
+                shard.partition().tenure() != shard.tenure()
+                        || NodeFiles.of(node, partition, ".log").stream()
+                                .noneMatch(file -> PageCache.unflushed(file).hasRemaining()),
+                Invariant.FLUSHED,
+                () -> node + " acknowledges a write to " + partition + " before its flush");
+    }
+
+    /** The controller may already have accepted a proposed member. One with other metadata or a reopened log may have lost records since its fetch. */
+    private void checkIsr(ReplicaState state) {
+        if (!state.leads()) {
+            return;
+        }
+        BrokerAccess.Leadership leader = BrokerAccess.leadership(state);
+        PartitionImage image = leader.image();
+        long highWatermark = state.watermarks().high();
+        for (Node node : nodes) {
+            if (node.id() == image.leader() || !node.ready()) {
+                continue;
+            }
+            ClusterImage known = node.partitions().image();
+            boolean member = image.isr().contains(node.id())
+                    || Long.valueOf(known.brokers().epoch(node.id()))
+                            .equals(leader.proposed().get(node.id()));
+            known.topic(leader.id().topicId())
+                    .filter(topic -> member)
+                    .flatMap(topic ->
+                            node.partitions().replica(topic.name(), leader.id().partition()))
+                    .map(Replica.class::cast)
+                    .filter(replica -> replica.readable() && replica.renewals() == 0 && replica.settled())
+                    .filter(replica -> replica.view().endOffset() < highWatermark)
+                    .ifPresent(replica -> require(
+                            !image.equals(replica.role().image()),
+                            Invariant.DURABILITY,
+                            () -> replica.topic() + "-" + replica.partition() + " has the high watermark "
+                                    + highWatermark + ", but ends at "
+                                    + replica.view().endOffset() + " on " + node + ": " + leader));
+        }
+    }
+
+    private void checkProducersEnd(PartitionLog log) {
+        require(
+                log.producers().unchangedBelow(log.view().endOffset()),
+                Invariant.PRODUCER_STATE,
+                () -> log.name() + " ends at " + log.view().endOffset() + ", before the last batch of its "
+                        + log.producers());
+    }
+
+    private void checkProducers(PartitionLog log) {
+        long end = log.view().endOffset();
+        log.producers()
+                .entries()
+                .forEach(entry -> require(
+                        entry.firstOffset() < end
+                                && entry.batches().stream().allMatch(batch -> batch.lastOffset() < end),
+                        Invariant.PRODUCER_STATE,
+                        () -> log.name() + " is truncated to " + end + ", and keeps " + entry));
+    }
+
+    /** It does not throw, because the product would handle the exception. */
+    private void require(boolean holds, Invariant invariant, Supplier<String> otherwise) {
+        if (!holds) {
+            scheduler.fail(new Violation(invariant, otherwise.get(), null));
+        }
+    }
+}
