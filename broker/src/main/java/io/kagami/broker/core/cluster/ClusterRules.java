@@ -404,6 +404,13 @@ public final class ClusterRules {
                         MirrorError.INVALID_CLUSTER_MIRROR_STATE,
                         "Topic '" + name + "' has begun to forward writes during the drain. Repeat the drain.");
             }
+            if (record.desired() == Desired.PAUSED
+                    && topic.forwarded()
+                    && state.brokers().hasFormat8()) {
+                return Refusal.of(
+                        MirrorError.INVALID_CLUSTER_MIRROR_STATE,
+                        "Topic '" + name + "' has begun to forward writes, so it cannot be paused.");
+            }
             if (topic.desired() == Desired.STOPPED && record.desired() != Desired.STOPPED) {
                 return Refusal.of(
                         MirrorError.INVALID_CLUSTER_MIRROR_STATE,

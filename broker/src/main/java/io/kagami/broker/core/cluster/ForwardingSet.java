@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.log.core.ProducerAlias;
+import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Forwarding.Stage;
 import java.util.List;
@@ -25,6 +26,9 @@ public record ForwardingSet(String mirror, int term, List<Uuid> topicIds, Stage 
                 .filter(topic -> mirror.equals(topic.mirror())
                         && topic.mirrored()
                         && topic.forwarding().stage() == from)
+                .filter(topic -> from != Stage.OFF
+                        || topic.desired() != Desired.PAUSED
+                        || !state.brokers().hasFormat8())
                 .map(topic -> topic.withForwarding(new Forwarding(
                         to,
                         topic.forwarding().namespace() < 0

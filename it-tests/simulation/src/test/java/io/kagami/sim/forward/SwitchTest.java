@@ -23,6 +23,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** The drain of a forwarded topic. */
 class SwitchTest {
     @Test
+    void aPauseThatOvertakesAForwardLeavesTheTopicUnforwarded() {
+        ForwardWorld.simulate(world -> {
+            world.source.links().forEach(link -> link.delay(500, 0));
+            var forward = world.operator.async(() -> world.operator.forward(TOPIC));
+            world.mirror.run(300);
+            ok(world.operator.pause(TOPIC));
+
+            assertThat(refusal(forward.join())).containsExactly(StatusCode.FORWARD_SWITCHING);
+            assertThat(world.stage()).isEqualTo(Stage.OFF);
+        });
+    }
+
+    @Test
     void writesDuringTheSwitchAreHeld() {
         ForwardWorld.simulate(SwitchTest::writeDuringSwitch);
     }
