@@ -28,6 +28,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.Collections;
 import java.util.Comparator;
@@ -336,6 +337,14 @@ public final class ClusterRules {
             return Refusal.of(
                     MirrorError.CLUSTER_MIRROR_NOT_EMPTY,
                     PushRules.ofPushed(pushed.get()).message());
+        }
+        // A recreate has no active push yet while it deletes the target's topic.
+        if (state.brokers().hasFormat8()
+                && state.operations().of(record.name()).stream()
+                        .anyMatch(each -> !each.hasEnded() && each.status().kind() == MirrorOperation.Kind.PUSH)) {
+            return Refusal.of(
+                    MirrorError.CLUSTER_MIRROR_NOT_EMPTY,
+                    "Mirror '" + record.name() + "' is starting a push. Wait for it with kagami mirrors wait.");
         }
         List<String> active = state.topicsOf(record.name()).values().stream()
                 .filter(topic -> topic.mirrored() || stopping(state, topic))

@@ -8,6 +8,7 @@ import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -103,6 +104,21 @@ class RecreateTest {
             world.handOver();
 
             assertThat(world.source.configs.get(TOPIC)).isEqualTo(world.configs);
+            assertThat(Stream.of("behind", "ahead").map(world::offsetOnTarget)).containsExactly(2L, common);
+        });
+    }
+
+    @Test
+    void theMirrorCannotBeDeletedWhileItRecreatesATopic() {
+        simulate(world -> {
+            long common = failOver(world);
+            world.source.links().forEach(link -> link.delay(200, 0));
+            var push = world.operator.async(() -> world.operator.push(TOPIC, Permit.RECREATE));
+            world.mirror.await("the deletion on the target", world.source.topics::isEmpty);
+
+            assertThat(world.operator.delete().errorCode()).isEqualTo(MirrorError.CLUSTER_MIRROR_NOT_EMPTY.code());
+
+            ok(push.join());
             assertThat(Stream.of("behind", "ahead").map(world::offsetOnTarget)).containsExactly(2L, common);
         });
     }
