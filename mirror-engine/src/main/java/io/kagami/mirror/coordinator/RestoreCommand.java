@@ -126,7 +126,14 @@ final class RestoreCommand implements Runnable, TopicStarter.Observer {
                 results -> {
                     results.stream().filter(result -> result.errorCode() != 0).forEach(this::settle);
                     if (operation.request().isDryRun()) {
-                        List.copyOf(unfinished.keySet()).forEach(this::succeed);
+                        // The wait refuses the others at once, as in the command.
+                        List.copyOf(unfinished.keySet()).stream()
+                                .filter(name -> mirror.cluster()
+                                        .topic(name)
+                                        .filter(LocalTopic::isRestoring)
+                                        .filter(topic -> restores.pending(topic).needsOperator())
+                                        .isEmpty())
+                                .forEach(this::succeed);
                     }
                     restores.wake();
                     await(List.of());

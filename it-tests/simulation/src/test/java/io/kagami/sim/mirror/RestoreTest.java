@@ -293,6 +293,7 @@ class RestoreTest {
             assertThat(codes(world.operator.stop("t0"))).containsExactly(StatusCode.RESTORE_PENDING);
             ok(world.operator.pause("t0"));
             assertThat(codes(operation.join())).containsExactly(StatusCode.RESTORE_PENDING);
+            assertThat(codes(world.operator.restore("t0", Permit.DRY_RUN))).containsExactly(StatusCode.RESTORE_PENDING);
 
             world.source.groups.denied.clear();
             world.crash();
