@@ -143,6 +143,11 @@ public final class Auditor {
         return partition(topic, partition).origin(batch) != null;
     }
 
+    /** The end of the last batch that consumers could read, if it is one of the source's; otherwise 0. */
+    public long copiedEnd(TopicImage topic, int partition) {
+        return partition(topic, partition).copiedEnd();
+    }
+
     PartitionAudit partition(TopicImage topic, int partition) {
         return partitions.computeIfAbsent(
                 List.of(topic.id(), topic.incarnation(), partition),

@@ -89,6 +89,13 @@ final class PartitionAudit {
         return leader;
     }
 
+    long copiedEnd() {
+        Map.Entry<Long, Stored> last = visible.lastEntry();
+        return last == null || origin(last.getValue()) == null
+                ? 0
+                : last.getValue().next();
+    }
+
     void notePermits(TopicImage image) {
         handedOver |= image.permits().contains(Permit.HANDOVER);
         permitted |= !Collections.disjoint(image.permits(), TRUNCATING)
@@ -391,7 +398,9 @@ final class PartitionAudit {
         }
         CopyBack restored = topic.partition(number).mirroring().copyBack();
         List<Stored> resets = batches
-                .tailMap(Math.max(position.endOffset(), restored == null ? 0 : restored.restoredOffset()))
+                .tailMap(Math.max(
+                        position.endOffset(),
+                        restored == null || restored.stopId() != position.stopId() ? 0 : restored.restoredOffset()))
                 .values()
                 .stream()
                 .filter(PartitionAudit::isReset)

@@ -116,8 +116,12 @@ public final class Stores {
     }
 
     public Optional<Receipt> receipt(TopicImage topic) {
+        return receipt(topic.id(), topic.desiredIndex());
+    }
+
+    public Optional<Receipt> receipt(Uuid topicId, long stopId) {
         return shards.values().stream()
-                .map(shard -> shard.receipts.get(List.of(topic.id(), topic.desiredIndex())))
+                .map(shard -> shard.receipts.get(List.of(topicId, stopId)))
                 .filter(Objects::nonNull)
                 .findAny();
     }

@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -140,6 +141,13 @@ public final class Target {
     /** Appends the batch of one of the source's own producers, who ignores the result. */
     public void write(SourceLog log, MemoryRecords batch) {
         log(log).append(batch, result -> source.env.note("a direct write: " + result));
+    }
+
+    /** As {@link #write}, for a producer that waits for the result. Returns the base offset, or -1 after an error. */
+    public long writeAndWait(SourceLog log, MemoryRecords batch) {
+        CompletableFuture<Long> offset = new CompletableFuture<>();
+        log(log).append(batch, result -> offset.complete(result.baseOffset()));
+        return offset.join();
     }
 
     /** As Kafka before 2.4 does when a producer's last record is deleted. The producer must then begin at sequence 0. */

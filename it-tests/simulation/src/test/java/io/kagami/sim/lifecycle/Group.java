@@ -1,0 +1,98 @@
+package io.kagami.sim.lifecycle;
+
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.sim.client.Records;
+import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.Invariant;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.Record;
+
+/** A {@code read_committed} group that resumes at its committed offset on the cluster that has the topic's applications. */
+final class Group {
+    static final String ID = "g";
+
+    final Applications applications;
+    private final LifecycleWorld world;
+    private final History history;
+    private final Traffic traffic;
+    private final Set<String> processed = new HashSet<>();
+
+    /** The guides ask to stop the consumers before a start, so a commit that crosses one may point into other records. */
+    private final Set<TopicPartition> unjudged = new HashSet<>();
+
+    Group(LifecycleWorld world, History history, Traffic traffic) {
+        this.applications = new Applications(world.simulated);
+        this.world = world;
+        this.history = history;
+        this.traffic = traffic;
+    }
+
+    void step(TopicPartition partition) {
+        Role role = world.role(partition.topic());
+        if (role.isWritable()) {
+            if (!world.attempt(() -> consumeOnKagami(partition))) {
+                applications.client.backOff();
+            }
+        } else if (role.followsSource() && traffic.usesSource(partition.topic())) {
+            consumeOnSource(partition);
+        }
+    }
+
+    void consumeOnSource(TopicPartition partition) {
+        SourceLog log = world.sourceLog(partition);
+        if (log == null) {
+            return;
+        }
+        var commit = world.source
+                .groups
+                .committed
+                .getOrDefault(ID, Map.of())
+                .get(new At(partition.topic(), partition.partition()));
+        long end = Math.min(log.shown(), log.firstUnstable);
+        process(
+                partition,
+                commit == null ? 0 : commit.offset(),
+                world.visibleOnSource(partition).headMap(end, false),
+                "the source");
+        world.source.groups.commit(ID, partition.topic(), partition.partition(), end, -1);
+    }
+
+    void consumeOnKagami(TopicPartition partition) {
+        int starts = history.starts(partition.topic());
+        long committed = applications.committed(ID, partition.topic(), partition.partition());
+        long end = applications.records.offset(partition, Records.LATEST, IsolationLevel.READ_COMMITTED);
+        List<Record> visible = applications.records.consume(partition, 0, end);
+        if (history.starts(partition.topic()) != starts) {
+            return;
+        }
+        process(partition, committed, LifecycleWorld.names(visible), "Kagami");
+        try {
+            applications.commit(ID, partition.topic(), partition.partition(), end);
+        } finally {
+            if (history.starts(partition.topic()) != starts) {
+                unjudged.add(partition);
+            }
+        }
+    }
+
+    /** A transaction that a failover has aborted can still be committed on the source, below the group's offset. */
+    private void process(TopicPartition partition, long committed, NavigableMap<Long, String> visible, String cluster) {
+        visible.headMap(committed)
+                .forEach((offset, name) -> world.require(
+                        processed.contains(name)
+                                || unjudged.contains(partition)
+                                || history.hasDiverged(partition)
+                                || history.isAbortedByStop(history.write(name)),
+                        Invariant.GROUP_OFFSETS,
+                        () -> "The group resumes at " + committed + " on " + cluster + ", and skips "
+                                + history.write(name) + " at " + offset));
+        processed.addAll(visible.values());
+    }
+}

@@ -1,0 +1,73 @@
+package io.kagami.sim.lifecycle;
+
+import static io.kagami.sim.mutant.Mutant.edit;
+
+import io.kagami.sim.mutant.Mutant;
+import io.kagami.sim.world.Invariant;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** The lifecycle swarm finds each of these bugs with the commands and faults that its seeds choose. */
+@Tag("full")
+class LifecycleMutantsTest {
+    private static final List<Mutant> ALL = List.of(
+            mutant(
+                    "a receipt shows a loss as 0",
+                    Invariant.HONEST_RECEIPT,
+                    edit("mirror/core/StopFigures", "Math.max(0, sourceEnd - end)", "Math.max(0, end - sourceEnd)")),
+            mutant(
+                    "a stop does not reserve the mirrored producer IDs",
+                    Invariant.FRESH_PRODUCER_IDS,
+                    edit("mirror/leader/StopRunner", "largest < 0 ?", "true ?")),
+            mutant(
+                    "an aborted transaction begins at its marker",
+                    Invariant.ISOLATION,
+                    edit("log/core/ProducerTable", "before.open() ? before.firstOffset() : lastOffset", "lastOffset")),
+            mutant(
+                    "the Raft log is not flushed",
+                    Invariant.FLUSHED,
+                    edit("raft/LogFiles", "out.write(frame); out.force();", "out.write(frame);")),
+            mutant(
+                    "the high watermark ignores proposed ISR members",
+                    Invariant.DURABILITY,
+                    edit(
+                            "broker/core/replication/ReplicaState",
+                            "(proposed != null && proposed.members().containsKey(follower.getKey()))",
+                            "false")),
+            mutant(
+                    "a truncation keeps the producer state",
+                    Invariant.PRODUCER_STATE,
+                    edit("log/SegmentedLog", "!producers.unchangedBelow(newEnd)", "false")),
+            mutant(
+                    "a mirror state is acknowledged before its flush",
+                    Invariant.FLUSHED,
+                    edit(
+                            "broker/mirror/shard/GroupCommit",
+                            "return log.force().thenApply(nothing -> base);",
+                            "log.force().thenApply(nothing -> base); return CompletableFuture.completedFuture(base);")),
+            mutant(
+                    "a pause removes the failover guard of a recopy",
+                    Invariant.GUARDED_FAILOVER,
+                    edit("broker/core/cluster/ClusterState", "marks.add(Permit.RECOPYING);", "")),
+            mutant(
+                    "topics.exclude pauses a forwarded topic",
+                    Invariant.OPEN_FORWARDING,
+                    edit("mirror/coordinator/ExcludedTopics", "!topic.isForwarded()", "true")));
+
+    private static Mutant mutant(String name, Invariant expected, Mutant.Edit... edits) {
+        return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.run(seed, outcome -> {}), List.of(edits));
+    }
+
+    static List<Mutant> mutants() {
+        return Mutant.selected(ALL);
+    }
+
+    @ParameterizedTest
+    @MethodSource("mutants")
+    void isDetected(Mutant mutant) {
+        mutant.requireDetected();
+    }
+}

@@ -1,0 +1,223 @@
+package io.kagami.sim.lifecycle;
+
+import io.kagami.sim.fault.Faults;
+import io.kagami.sim.fault.Health;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.source.WriteFault;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.Node;
+import io.kagami.sim.world.World;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The operator gives any command in any role of a topic, while applications use both clusters and faults hit them. Then the remedies must lead to a
+ * usable topic, from which the applications read back what was acknowledged.
+ */
+final class LifecycleSwarm {
+    private static final int STEPS = 36;
+    private static final int STEP_MS_MAX = 1_500;
+    private static final int RESPONSE_MS_MAX = 12_000;
+    private static final int FAULTS_MS = 30_000;
+
+    /** Discovery and the syncs have followed the last command by then. */
+    private static final long SETTLE_MS = 2_500;
+
+    private final LifecycleWorld world;
+    private final Mix mix;
+    private final Random random;
+    private final History history;
+    private final Traffic traffic;
+    private final SourceAudit sourceAudit;
+    private final SourceFaults sourceFaults;
+    private final Faults faults;
+    private final Commands commands;
+    private final Remedies remedies;
+    private final ReadBack readBack;
+    private final Group group;
+    private final KagamiProducer probe;
+    private boolean faultsRun;
+    private String topic = LifecycleWorld.TOPICS.get(0);
+
+    private LifecycleSwarm(LifecycleWorld world) {
+        this.world = world;
+        this.mix = world.mix;
+        this.random = world.random;
+        this.history = new History(world);
+        this.traffic = new Traffic(world, history);
+        this.sourceAudit = new SourceAudit(world, history);
+        this.sourceFaults = new SourceFaults(world, history);
+        this.faults = new Faults(world.simulated, mix.faults());
+        this.commands = new Commands(world, history, traffic, sourceAudit);
+        this.remedies = new Remedies(world, history, commands);
+        this.readBack = new ReadBack(world, history);
+        this.group = new Group(world, history, traffic);
+        this.probe = new KagamiProducer(world, history, Write.Kind.IDEMPOTENT);
+        world.target.faults =
+                request -> sourceAudit.onRequest(request) ? sourceFaults.onChange(request) : WriteFault.NONE;
+    }
+
+    /** Returns the hash of the run. */
+    static long run(long seed, Consumer<Outcome> outcomes) {
+        return World.run(seed, simulated -> {
+            Mix mix = Mix.draw(seed, simulated.scheduler().newRandom());
+            simulated.describe(mix.toString());
+            new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcomes)).run();
+        });
+    }
+
+    private void run() {
+        startApplications();
+        world.mirror.startMirror();
+        if (mix.throttled()) {
+            Operator.ok(world.mirror.operator.alter(Commands.THROTTLE, "300"));
+        }
+        world.mirror.run(SETTLE_MS);
+        int faultsFrom = random.nextInt(STEPS * 2 / 3);
+        for (int step = 0; step < STEPS; step++) {
+            if (step == faultsFrom) {
+                startFaults();
+            }
+            step();
+        }
+        world.simulated.await(
+                Faults.RECOVERY_MS, () -> !faultsRun && sourceFaults.haveEnded(), () -> "The faults do not end");
+        faults.repairAll();
+        traffic.hold();
+        commands.awaitIdle();
+        Health.awaitRecovery(world.simulated);
+        // The operator's file has no throttle and excludes nothing.
+        commands.apply(Map.of(), false);
+        for (String name : LifecycleWorld.TOPICS) {
+            finish(name, Remedies.Goal.EITHER);
+            finish(
+                    name,
+                    world.role(name) == Role.WRITABLE || random.nextBoolean()
+                            ? Remedies.Goal.MIRRORED
+                            : Remedies.Goal.WRITABLE);
+        }
+        faults.corruption().audit();
+    }
+
+    private void startApplications() {
+        for (Write.Kind kind : Write.Kind.values()) {
+            KagamiProducer producer = new KagamiProducer(world, history, kind);
+            traffic.start(producer.applications.client.process(), producer::step);
+            traffic.start(
+                    world.simulated.newMachine("direct " + kind).newProcess("direct " + kind),
+                    new SourceProducer(world, history, traffic, kind)::step);
+        }
+        traffic.start(group.applications.client.process(), group::step);
+    }
+
+    private void startFaults() {
+        faultsRun = true;
+        world.source.env.after(0, () -> {
+            world.simulated.nodes().forEach(node -> node.metadata().slow(mix.metadataFlushMs()));
+            faults.run(FAULTS_MS);
+            faults.end();
+            faults.corruption().heal();
+            faultsRun = false;
+        });
+    }
+
+    private void step() {
+        world.mirror.run(random.nextInt(STEP_MS_MAX));
+        if (faultsRun && !mix.sourceFaults().isEmpty() && random.nextInt(3) == 0) {
+            sourceFaults.start(Mix.pick(random, mix.sourceFaults()));
+        }
+        evictFiles();
+        Order order = draw();
+        if (order.command().hasDryRun() && isCalm() && random.nextInt(3) == 0) {
+            rehearse(order);
+        } else {
+            commands.start(order.command().hasDryRun() && random.nextInt(10) == 0 ? order.dryRun() : order);
+            if (random.nextInt(4) == 0) {
+                world.mirror.run(random.nextInt(50));
+                commands.start(draw());
+            }
+            world.simulated.scheduler().awaitUntil(random.nextInt(RESPONSE_MS_MAX), commands::areIdle);
+        }
+        if (!faultsRun) {
+            world.attempt(() -> commands.checkGuard(topic));
+        }
+    }
+
+    private void evictFiles() {
+        for (Node node : world.simulated.nodes()) {
+            if (mix.evictsFiles() && node.ready() && random.nextInt(4) == 0) {
+                node.evictFiles();
+            }
+        }
+    }
+
+    /** Most orders are for the topic of the previous one, so that they meet its unfinished work. */
+    private Order draw() {
+        topic = random.nextInt(4) == 0 ? Mix.pick(random, LifecycleWorld.TOPICS) : topic;
+        Command command =
+                Mix.pick(random, random.nextInt(5) < 2 ? world.role(topic).exits() : mix.commands());
+        return new Order(
+                command,
+                random.nextInt(5) == 0 ? LifecycleWorld.TOPICS : List.of(topic),
+                command.permissions.isEmpty() || random.nextBoolean()
+                        ? List.of()
+                        : List.of(Mix.pick(random, command.permissions)),
+                Mix.pick(random, List.of(1_000L, 12_000L, Order.TIMEOUT_MS)));
+    }
+
+    private boolean isCalm() {
+        return !faultsRun && sourceFaults.haveEnded() && commands.areIdle() && Health.recovered(world.simulated);
+    }
+
+    private void rehearse(Order order) {
+        traffic.hold();
+        world.mirror.run(SETTLE_MS);
+        if (isCalm()) {
+
+            commands.rehearse(order);
+            order.topics().stream()
+                    .filter(name -> world.role(name) == Role.WRITABLE
+                            && history.lastStop(name).orElseThrow().receipt != null)
+                    .forEach(this::check);
+        }
+        traffic.release();
+    }
+
+    private void finish(String name, Remedies.Goal goal) {
+        remedies.reach(name, goal);
+        Role role = world.role(name);
+        if (role != Role.MIRRORED) {
+            for (TopicPartition partition : LifecycleWorld.partitions(name)) {
+                world.require(
+                        probe.write(partition),
+                        role == Role.FORWARDED ? Invariant.OPEN_FORWARDING : Invariant.NO_DEAD_END,
+                        () -> partition + " is " + role + ", but refuses a write");
+            }
+            remedies.reach(name, goal);
+        }
+        check(name);
+        sourceAudit.check(name);
+    }
+
+    private void check(String name) {
+        long mirroredId = readBack.check(name);
+        if (!world.role(name).isWritable()) {
+            LifecycleWorld.partitions(name).forEach(group::consumeOnSource);
+            return;
+        }
+        long id = probe.newProducerId();
+        world.require(
+                id > mirroredId,
+                Invariant.FRESH_PRODUCER_IDS,
+                () -> "A new producer gets the ID " + id + ", although " + name + " has mirrored the ID " + mirroredId);
+        for (TopicPartition partition : LifecycleWorld.partitions(name)) {
+            group.applications.client.retry(LifecycleWorld.PATIENCE_MS, () -> {
+                group.consumeOnKagami(partition);
+                return null;
+            });
+        }
+    }
+}

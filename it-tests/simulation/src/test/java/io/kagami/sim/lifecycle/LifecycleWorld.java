@@ -1,0 +1,113 @@
+package io.kagami.sim.lifecycle;
+
+import io.kagami.protocol.MirrorOperation;
+import io.kagami.sim.client.ReadCommitted;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.runtime.Hooks;
+import io.kagami.sim.runtime.Probe;
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.Target;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.World;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.Record;
+
+/** Two topics, a mirror, and a source that accepts writes. */
+final class LifecycleWorld {
+    static final List<String> TOPICS = List.of("t0", "t1");
+    static final List<TopicPartition> PARTITIONS =
+            List.of(new TopicPartition("t0", 0), new TopicPartition("t1", 0), new TopicPartition("t0", 1));
+    static final long PATIENCE_MS = 180_000;
+
+    final World simulated;
+    final Mix mix;
+    final MirrorWorld mirror;
+    final Source source;
+    final Target target;
+    final Random random;
+    final Consumer<Outcome> outcomes;
+
+    LifecycleWorld(World simulated, Mix mix, Consumer<Outcome> outcomes) {
+        Hooks hooks = simulated.scheduler().hooks();
+        mix.lowered().forEach(threshold -> hooks.lower(threshold, 1));
+        hooks.watch(Probe.JOURNAL_APPEND, (journal, none) -> outcomes.accept(Outcome.JOURNAL_APPEND));
+        hooks.watch(Probe.BACKLOG_APPEND, (log, appended) -> outcomes.accept(Outcome.BACKLOG_APPEND));
+        hooks.watch(Probe.SEGMENT_REOPEN, (files, none) -> outcomes.accept(Outcome.SEGMENT_REOPEN));
+        this.simulated = simulated;
+        this.mix = mix;
+        this.outcomes = outcomes;
+        this.mirror = new MirrorWorld(simulated, mix.nodes(), mix.serverSettings());
+        this.source = mirror.source;
+        this.target = new Target(source);
+        this.random = mirror.random;
+        mirror.auditor.allowInFlight(PATIENCE_MS);
+        mirror.configs.put("groups.sync.interval.ms", "2000");
+        for (String topic : TOPICS) {
+            source.create(topic, partitions(topic).size());
+            source.configs.put(topic, new TreeMap<>(Map.of("segment.ms", Integer.toString(mix.segmentMs()))));
+        }
+    }
+
+    static List<TopicPartition> partitions(String topic) {
+        return PARTITIONS.stream().filter(each -> each.topic().equals(topic)).toList();
+    }
+
+    long nowMs() {
+        return mirror.nowMs();
+    }
+
+    Role role(String topic) {
+        return Role.of(mirror.topic(topic));
+    }
+
+    boolean isRunning(MirrorOperation.Kind kind) {
+        return mirror.auditor.operations().running().stream()
+                .anyMatch(operation -> operation.status().kind() == kind);
+    }
+
+    /** Null while a push recreates the topic. */
+    SourceLog sourceLog(TopicPartition partition) {
+        return target.find(partition.topic(), partition.partition());
+    }
+
+    /** What a {@code read_committed} consumer of the source gets, by offset. */
+    NavigableMap<Long, String> visibleOnSource(TopicPartition partition) {
+        SourceLog log = sourceLog(partition);
+        return names(
+                log == null
+                        ? List.of()
+                        : ReadCommitted.visible(log.history.values().stream()
+                                .map(SourceLog.Batch::decode)
+                                .toList()));
+    }
+
+    static NavigableMap<Long, String> names(List<Record> records) {
+        NavigableMap<Long, String> names = new TreeMap<>();
+        records.forEach(record -> names.put(record.offset(), Write.nameOf(record)));
+        return names;
+    }
+
+    /** Returns whether the requests got their responses. */
+    boolean attempt(Runnable requests) {
+        try {
+            requests.run();
+            return true;
+        } catch (RequestFailed e) {
+            simulated.note("EVENT", "a request failed: " + e.getMessage());
+            return false;
+        }
+    }
+
+    void require(boolean holds, Invariant invariant, Supplier<String> otherwise) {
+        mirror.auditor.require(holds, invariant, otherwise);
+    }
+}

@@ -1,0 +1,95 @@
+package io.kagami.sim.lifecycle;
+
+import io.kagami.sim.fault.Corruption;
+import io.kagami.sim.fault.Fault;
+import io.kagami.sim.runtime.Threshold;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
+
+/**
+ * The cluster, the commands, the faults and the thresholds that a seed has chosen.
+ *
+ * @param commands each as often as its weight
+ * @param faults of Kagami's nodes
+ * @param sourceFaults each kind is drawn equally often
+ * @param metadataFlushMs the time of a flush of the Raft log, for which each proposal stays undecided
+ * @param strayMs how long producers go on writing to the source after a failover
+ * @param sharesIdRange whether the source's producer IDs lie in the range from which Kagami allocates
+ * @param throttled whether the mirror begins with a throttle that keeps it behind
+ * @param evictsFiles whether the files of segments are closed between the steps
+ */
+record Mix(
+        int nodes,
+        int minIsr,
+        List<Command> commands,
+        Set<Fault> faults,
+        List<SourceFaults.Kind> sourceFaults,
+        int metadataFlushMs,
+        int strayMs,
+        boolean sharesIdRange,
+        boolean throttled,
+        Set<Threshold> lowered,
+        boolean evictsFiles,
+        int segmentMs) {
+
+    static Mix draw(long seed, RandomGenerator random) {
+        int nodes = pick(random, List.of(1, 3));
+        Set<Fault> faults = EnumSet.noneOf(Fault.class);
+        if (random.nextInt(nodes == 1 ? 2 : 6) > 0) {
+            faults.addAll(Fault.draw(random));
+            faults.addAll(Corruption.faultsOf(seed));
+        }
+        List<Command> commands = new ArrayList<>();
+        for (Command command : Command.values()) {
+            commands.addAll(Collections.nCopies(pick(random, List.of(1, 1, 1, 6)), command));
+        }
+        return new Mix(
+                nodes,
+                nodes == 1 ? 1 : pick(random, List.of(1, 2, 2)),
+                commands,
+                faults,
+                some(random, SourceFaults.Kind.values()).stream()
+                        .filter(kind -> kind != SourceFaults.Kind.UNCLEAN_ELECTION || random.nextBoolean())
+                        .toList(),
+                pick(random, List.of(0, 20, 60)),
+                pick(random, List.of(0, 0, 2_000, 10_000)),
+                random.nextInt(4) > 0,
+                random.nextInt(3) == 0,
+                Set.copyOf(some(random, Threshold.values())),
+                random.nextBoolean(),
+                pick(random, List.of(3_000, 600_000)));
+    }
+
+    static <T> T pick(RandomGenerator random, List<T> choices) {
+        return choices.get(random.nextInt(choices.size()));
+    }
+
+    private static <T> List<T> some(RandomGenerator random, T[] all) {
+        return Stream.of(all).filter(each -> random.nextBoolean()).toList();
+    }
+
+    Map<String, String> serverSettings() {
+        Map<String, String> settings = new TreeMap<>(Map.of(
+                "min.insync.replicas",
+                Integer.toString(minIsr),
+                "replica.lag.time.max.ms",
+                "4000",
+                "offsets.topic.num.partitions",
+                "1",
+                "transaction.state.log.num.partitions",
+                "1",
+                "mirror.state.topic.num.partitions",
+                "1"));
+        if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
+            settings.putAll(Corruption.SETTINGS);
+        }
+        return settings;
+    }
+}

@@ -1,0 +1,46 @@
+package io.kagami.sim.lifecycle;
+
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.sim.mirror.MirrorWorld;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** A command with its topics and further options. */
+record Order(Command command, List<String> topics, List<String> options, long timeoutMs) {
+    /** Covers the 30 seconds for which a drain watches the source's writers, and a push waits for late writes. */
+    static final long TIMEOUT_MS = 50_000;
+
+    private static final String DRY_RUN = "dry-run";
+
+    static Order of(Command command, String topic, String... options) {
+        return new Order(command, List.of(topic), List.of(options), TIMEOUT_MS);
+    }
+
+    Order with(String option) {
+        return new Order(
+                command,
+                topics,
+                Stream.concat(options.stream(), Stream.of(option)).distinct().toList(),
+                timeoutMs);
+    }
+
+    Order dryRun() {
+        return with(DRY_RUN);
+    }
+
+    boolean isDryRun() {
+        return options.contains(DRY_RUN);
+    }
+
+    MirrorTopicsRequest request(String operationId) {
+        return new MirrorTopicsRequest(
+                MirrorWorld.MIRROR,
+                topics,
+                List.of(),
+                Stream.concat(Stream.ofNullable(command.option), options.stream())
+                        .toList(),
+                operationId,
+                command.hasTimeout() ? timeoutMs : null,
+                null);
+    }
+}

@@ -1,0 +1,16 @@
+package io.kagami.sim.lifecycle;
+
+/** What a run has completed and checked. */
+enum Outcome {
+    FORWARDED_WRITE,
+    DRAIN,
+    LOSSY_FAILOVER,
+    HANDOVER,
+    RECREATED_TARGET,
+    REHEARSAL,
+    PASSED_CHECK,
+    REMEDY,
+    JOURNAL_APPEND,
+    BACKLOG_APPEND,
+    SEGMENT_REOPEN
+}

@@ -1,0 +1,57 @@
+package io.kagami.sim.lifecycle;
+
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.core.Desired;
+import java.util.List;
+
+/** What a topic is to its applications. It guides the choice of commands, and tells the applications where to go. */
+enum Role {
+    ABSENT,
+    MIRRORED,
+    PAUSED,
+    FORWARDED,
+    STOPPING,
+    WRITABLE,
+    PUSHED,
+    HANDING_OVER;
+
+    /** @param topic null if Kagami does not have it */
+    static Role of(TopicImage topic) {
+        if (topic == null) {
+            return ABSENT;
+        }
+        if (topic.mirrored()) {
+            return topic.forwarded() ? FORWARDED : topic.desired() == Desired.PAUSED ? PAUSED : MIRRORED;
+        }
+        return topic.handingOver() ? HANDING_OVER : topic.stopping() ? STOPPING : topic.pushed() ? PUSHED : WRITABLE;
+    }
+
+    boolean followsSource() {
+        return this == ABSENT || this == MIRRORED || this == PAUSED || this == FORWARDED;
+    }
+
+    boolean isWritable() {
+        return this == WRITABLE || this == PUSHED;
+    }
+
+    /** The commands that lead on. With uniform draws alone, few seeds would reach a handover. */
+    List<Command> exits() {
+        return switch (this) {
+            case ABSENT -> List.of(Command.START);
+            case MIRRORED ->
+                List.of(
+                        Command.FORWARD,
+                        Command.FORWARD,
+                        Command.FAILOVER,
+                        Command.DRAIN,
+                        Command.RECOPY,
+                        Command.PAUSE);
+            case PAUSED -> List.of(Command.RESUME, Command.RESUME, Command.FAILOVER);
+            case FORWARDED -> List.of(Command.DRAIN, Command.FAILOVER, Command.FORWARD_OFF, Command.EXCLUDE);
+            case STOPPING -> List.of(Command.FAILOVER);
+            case WRITABLE -> List.of(Command.PUSH, Command.RECREATE, Command.RECREATE, Command.RESTORE, Command.START);
+            case PUSHED -> List.of(Command.HANDOVER);
+            case HANDING_OVER -> List.of(Command.PAUSE, Command.PUSH_OFF, Command.HANDOVER);
+        };
+    }
+}
