@@ -9,6 +9,7 @@ import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleFlags;
 import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.status.Notice;
@@ -241,6 +242,14 @@ public sealed interface MirrorRecord extends ClusterRecord {
         public Refusal check(ClusterState state) {
             if (!state.mirrors().containsKey(name)) {
                 return ClusterRules.unknownMirror(name);
+            }
+            // A recreate has no active push yet while it deletes the target's topic.
+            if (state.brokers().hasFormat8()
+                    && state.operations().of(name).stream()
+                            .anyMatch(each -> !each.hasEnded() && each.status().kind() == MirrorOperation.Kind.PUSH)) {
+                return Refusal.of(
+                        MirrorError.CLUSTER_MIRROR_NOT_EMPTY,
+                        "Mirror '" + name + "' is starting a push. Wait for it with kagami mirrors wait.");
             }
             return ClusterRules.checkEmpty(state, name, topic -> ClusterRules.replayedRole(state, topic))
                     .orElse(null);

@@ -184,8 +184,8 @@ class MirrorMutantsTest {
                     swarm(Event.STOP, Event.PAUSE, Event.RESUME),
                     edit(
                             "mirror/coordinator/TopicSelection",
-                            "TopicResults.invalidState(topic.name(), StatusCode.TOPIC_STOPPED.of())",
-                            "TopicResults.ok(topic.name())")),
+                            "!topic.role().isMirrored() && words.contains(topic.name())",
+                            "words.isEmpty()")),
             mutant(
                     "synced offsets are bounded by the log end",
                     Invariant.SYNCED_OFFSETS,
