@@ -1,7 +1,7 @@
 package io.kagami.cli;
 
 /** What the CLI prints if a signal ends it during a prompt or an operation. */
-final class ExitHint {
+public final class ExitHint {
 
     private static volatile Runnable current = () -> {};
 
@@ -12,11 +12,11 @@ final class ExitHint {
         Runtime.getRuntime().addShutdownHook(new Thread(() -> current.run(), "exit-hint"));
     }
 
-    static void set(Runnable print) {
+    public static void set(Runnable print) {
         current = print;
     }
 
-    static void clear() {
+    public static void clear() {
         current = () -> {};
     }
 }

@@ -4,6 +4,8 @@ import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIS
 import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_COMMAND_LIST_HEADING;
 import static picocli.CommandLine.Model.UsageMessageSpec.SECTION_KEY_OPTION_LIST;
 
+import io.kagami.cli.mirrors.MirrorsCommand;
+import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.view.TextFit;
 import java.util.ArrayList;
 import java.util.List;

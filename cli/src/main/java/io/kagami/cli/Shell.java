@@ -1,6 +1,21 @@
 package io.kagami.cli;
 
+import io.kagami.cli.admin.AclsCommand;
+import io.kagami.cli.admin.ConfigsCommand;
+import io.kagami.cli.admin.GroupsCommand;
+import io.kagami.cli.admin.TopicsCommand;
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.demo.DemoCommand;
 import io.kagami.cli.demo.DemoFailed;
+import io.kagami.cli.interactive.CompletionCommand;
+import io.kagami.cli.interactive.ShellCommand;
+import io.kagami.cli.ledger.LedgerCommand;
+import io.kagami.cli.mirrors.MirrorsCommand;
+import io.kagami.cli.salvage.SalvageCommand;
+import io.kagami.cli.salvage.SalvageProduceCommand;
+import io.kagami.cli.storage.StorageCommand;
+import io.kagami.cli.storage.StorageExportCommand;
+import io.kagami.cli.storage.StorageScrubCommand;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
@@ -33,9 +48,9 @@ import picocli.CommandLine.Spec;
             "Exit codes: 0 success, 1 failure (details on stderr), 2 usage error."
         })
 public final class Shell implements Runnable {
-    static final int DONE = 0;
-    static final int FAILED = 1;
-    static final int WRONG_USAGE = 2;
+    public static final int DONE = 0;
+    public static final int FAILED = 1;
+    public static final int WRONG_USAGE = 2;
 
     @Spec
     private CommandSpec spec;
@@ -56,7 +71,7 @@ public final class Shell implements Runnable {
     }
 
     /** @param arguments those that will be executed; without any, the model has every command */
-    static CommandLine commandLine(Screen screen, Clusters clusters, String... arguments) {
+    public static CommandLine commandLine(Screen screen, Clusters clusters, String... arguments) {
         CommandLine line = new CommandLine(new Shell())
                 .addSubcommand(new ServerCommand())
                 .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)))

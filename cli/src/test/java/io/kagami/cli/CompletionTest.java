@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.kagami.cli.interactive.ShellInterpreter;
 import io.kagami.cli.shell.Completions;
 import io.kagami.cli.shell.Completions.Resource;
 import io.kagami.cli.shell.NameCache;

@@ -26,19 +26,19 @@ import java.util.function.UnaryOperator;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Answers private mirror calls with what a test has put in, and remembers what it was asked. */
-final class FakeCluster implements ClusterClient {
-    final Map<PrivateApi, Body> answers = new EnumMap<>(PrivateApi.class);
+public final class FakeCluster implements ClusterClient {
+    public final Map<PrivateApi, Body> answers = new EnumMap<>(PrivateApi.class);
     /** As a broker without operations reads them. Polls for progress are omitted, because their number depends on the time. */
-    final List<Body> asked = Collections.synchronizedList(new ArrayList<>());
+    public final List<Body> asked = Collections.synchronizedList(new ArrayList<>());
     /** Answers what Kafka has as well. */
-    UnaryOperator<ApiMessage> kafka;
+    public UnaryOperator<ApiMessage> kafka;
 
     /** It ends with every request in its hands. */
     boolean dies;
 
-    boolean closed;
+    public boolean closed;
     /** Replaces the response to a dry run. */
-    CompletableFuture<MirrorResponse> dryRun;
+    public CompletableFuture<MirrorResponse> dryRun;
     /** The broker is of a release without operations. */
     boolean withoutOperations;
 

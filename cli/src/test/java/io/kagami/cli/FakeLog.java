@@ -35,19 +35,19 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** A cluster that serves the partition t-0 to a consumer. */
-final class FakeLog implements ClusterClient {
-    final List<ByteBuffer> batches = new ArrayList<>();
-    final List<AbortedTransaction> aborted = new ArrayList<>();
-    final List<DescribeConfigsResourceResult> configs = new ArrayList<>();
+public final class FakeLog implements ClusterClient {
+    public final List<ByteBuffer> batches = new ArrayList<>();
+    public final List<AbortedTransaction> aborted = new ArrayList<>();
+    public final List<DescribeConfigsResourceResult> configs = new ArrayList<>();
 
     /** Each may change one fetch response. */
-    final Queue<Consumer<PartitionData>> onFetch = new ArrayDeque<>();
+    public final Queue<Consumer<PartitionData>> onFetch = new ArrayDeque<>();
 
-    Uuid topicId = new Uuid(1, 1);
-    int leader = 1;
-    int batchesPerFetch = Integer.MAX_VALUE;
-    long startOffset;
-    long lastStableOffset;
+    public Uuid topicId = new Uuid(1, 1);
+    public int leader = 1;
+    public int batchesPerFetch = Integer.MAX_VALUE;
+    public long startOffset;
+    public long lastStableOffset;
 
     private record Response(ApiMessage body, short version, int sizeInBytes) implements Reply {
         @Override

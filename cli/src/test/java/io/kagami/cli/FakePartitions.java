@@ -29,24 +29,24 @@ import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** One broker with one topic that takes batches of an idempotent producer as Kafka does, or answers what a test has put in. */
-final class FakePartitions implements ClusterClient {
+public final class FakePartitions implements ClusterClient {
     static final String TOPIC = "t";
     private static final Node NODE = new Node(1, "here", 9092);
 
     /** What happens with the next batches, then all is well. */
-    enum Next {
+    public enum Next {
         /** Stored, but the answer is lost with the connection. */
         LOSE_ANSWER,
         REFUSE_CONNECTION
     }
 
-    final Deque<Object> next = new ArrayDeque<>();
-    final List<String> stored = new ArrayList<>();
-    int recordsMax = Integer.MAX_VALUE;
+    public final Deque<Object> next = new ArrayDeque<>();
+    public final List<String> stored = new ArrayList<>();
+    public int recordsMax = Integer.MAX_VALUE;
     private final int partitions;
     private int sequence;
 
-    FakePartitions(int partitions) {
+    public FakePartitions(int partitions) {
         this.partitions = partitions;
     }
 

@@ -2,6 +2,8 @@ package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.mirrors.inspect.DiskForecast;
+import io.kagami.cli.mirrors.inspect.VerifyAction;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;

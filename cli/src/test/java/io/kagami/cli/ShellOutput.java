@@ -1,5 +1,6 @@
 package io.kagami.cli;
 
+import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.view.Screen;
 import java.io.PrintWriter;
 import java.io.StringWriter;

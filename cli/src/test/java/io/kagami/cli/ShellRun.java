@@ -8,8 +8,8 @@ import java.io.StringWriter;
 import java.time.Duration;
 
 /** Runs a command line against a fake cluster and keeps what came out. */
-final class ShellRun {
-    final FakeCluster cluster = new FakeCluster();
+public final class ShellRun {
+    public final FakeCluster cluster = new FakeCluster();
     private final ClusterClient asked;
     private final StringWriter outText = new StringWriter();
     private final StringWriter errText = new StringWriter();
@@ -20,18 +20,18 @@ final class ShellRun {
     /** Out is a terminal. */
     boolean live;
     /** Null if the input is not a terminal. */
-    Keyboard keyboard;
+    public Keyboard keyboard;
 
-    ShellRun() {
+    public ShellRun() {
         asked = cluster;
     }
 
     /** @param asked in place of {@link #cluster} */
-    ShellRun(ClusterClient asked) {
+    public ShellRun(ClusterClient asked) {
         this.asked = asked;
     }
 
-    int run(String... args) {
+    public int run(String... args) {
         outText.getBuffer().setLength(0);
         errText.getBuffer().setLength(0);
         patience = null;
@@ -47,11 +47,11 @@ final class ShellRun {
                 .execute(args);
     }
 
-    String out() {
+    public String out() {
         return outText.toString();
     }
 
-    String err() {
+    public String err() {
         return errText.toString();
     }
 }

@@ -2,6 +2,7 @@ package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.mirrors.report.MirrorRows;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;

@@ -1,6 +1,11 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.coordinator.operation.CommandResults;
+import io.kagami.mirror.coordinator.operation.TopicResults;
+import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.coordinator.start.Discovery;
+import io.kagami.mirror.coordinator.stop.StopCommands;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.Command;

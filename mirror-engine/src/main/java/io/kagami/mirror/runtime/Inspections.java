@@ -3,7 +3,7 @@ package io.kagami.mirror.runtime;
 import io.kagami.mirror.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.MirrorLoop;
-import io.kagami.mirror.coordinator.StartPlan;
+import io.kagami.mirror.coordinator.inspect.StartPlan;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.LocalCluster.Refused;

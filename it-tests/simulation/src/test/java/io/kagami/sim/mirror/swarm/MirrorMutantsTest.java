@@ -30,8 +30,8 @@ class MirrorMutantsTest {
                     "a drain trusts the partitions that it knows",
                     Invariant.COMPLETE_DRAIN,
                     Scenario.PARTITION_ADDED_DURING_DRAIN::run,
-                    never("mirror/coordinator/DrainRun", "onSource.partitions().size() != parts.size()"),
-                    never("mirror/coordinator/DrainRun", "source.partitions(topic.name()) > topic.partitions()")),
+                    never("mirror/coordinator/stop/DrainRun", "onSource.partitions().size() != parts.size()"),
+                    never("mirror/coordinator/stop/DrainRun", "source.partitions(topic.name()) > topic.partitions()")),
             mutant(
                     "a drain ignores the lag",
                     Invariant.COMPLETE_DRAIN,
@@ -42,14 +42,14 @@ class MirrorMutantsTest {
                     Invariant.READINESS,
                     Scenario.FAILOVER_WITH_A_BACKLOG::run,
                     edit(
-                            "mirror/coordinator/ReadinessCheck",
+                            "mirror/coordinator/inspect/ReadinessCheck",
                             "FailoverLag.problem(lag, lagMs,",
                             "FailoverLag.problem(0, 0,")),
             mutant(
                     "the check ignores the source of a stopped topic",
                     Invariant.READINESS,
                     Scenario.DRILL_LEAVES_A_TOPIC_STOPPED::run,
-                    never("mirror/coordinator/StoppedTopics", "growth.offsets() > knownLoss(receipt)")),
+                    never("mirror/coordinator/stop/StoppedTopics", "growth.offsets() > knownLoss(receipt)")),
             mutant(
                     "the check counts records that are not replicated",
                     Invariant.READINESS,
@@ -183,7 +183,7 @@ class MirrorMutantsTest {
                     Invariant.MIRROR_STATES,
                     swarm(Event.STOP, Event.PAUSE, Event.RESUME),
                     edit(
-                            "mirror/coordinator/TopicSelection",
+                            "mirror/coordinator/operation/TopicSelection",
                             "!topic.role().isMirrored() && words.contains(topic.name())",
                             "words.isEmpty()")),
             mutant(

@@ -1,0 +1,314 @@
+package io.kagami.cli.admin;
+
+import io.kagami.cli.Shell;
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.connection.ConnectionOptions;
+import io.kagami.cli.file.MirrorFile;
+import io.kagami.cli.file.StoreUpload;
+import io.kagami.cli.mirrors.report.SourceReport;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.AlterClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorResource;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.ConfigCalls;
+import io.kagami.protocol.client.admin.ConfigEntry;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.config.PropertiesFile;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code kagami configs}: shows and changes settings of topics, brokers and mirrors while they run, with the options of Kafka's own tool. */
+@Command(
+        name = "configs",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description =
+                "Describe or alter the configs of a topic, broker or mirror. Changes take effect without a restart.",
+        customSynopsis = "kagami configs ACTION [OPTIONS]",
+        footer = {
+            "  kagami configs --describe --topic orders --all",
+            "  kagami configs --alter --topic orders --add-config retention.ms=604800000",
+            "  kagami configs --describe --entity-type cluster-mirrors --entity-name prod"
+        })
+public final class ConfigsCommand implements Callable<Integer> {
+
+    /** What has settings; the names are those of Kafka's tool. */
+    private enum Entity {
+        TOPICS("topics", "topic", (byte) 2),
+        BROKERS("brokers", "broker", (byte) 4),
+        MIRRORS("cluster-mirrors", "mirror", MirrorResource.TYPE);
+
+        private final String plural;
+        private final String one;
+        private final byte type;
+
+        Entity(String plural, String one, byte type) {
+            this.plural = plural;
+            this.one = one;
+            this.type = type;
+        }
+
+        @Override
+        public String toString() {
+            return plural;
+        }
+    }
+
+    @ArgGroup(multiplicity = "1", heading = "%nActions:%n")
+    private Action action;
+
+    private static final class Action {
+        @Option(names = "--describe", description = "Show the configs that are set dynamically.")
+        boolean describe;
+
+        @Option(names = "--alter", description = "Set or delete configs.")
+        boolean alter;
+    }
+
+    @Option(names = "--entity-type", paramLabel = "TYPE", description = "One of: ${COMPLETION-CANDIDATES}.")
+    private Entity entity;
+
+    @Option(names = "--entity-name", paramLabel = "NAME", description = "Topic name, mirror name or broker id.")
+    private String name;
+
+    @Option(names = "--topic", paramLabel = "NAME", description = "Short for --entity-type topics --entity-name NAME.")
+    private String topic;
+
+    @Option(names = "--entity-default", description = "With brokers: the cluster-wide default config.")
+    private boolean ofAll;
+
+    @Option(
+            names = "--add-config",
+            paramLabel = "KEY=VALUE,...",
+            description = "With --alter: configs to set. Put a value that contains commas in brackets: k=[a,b].")
+    private String add;
+
+    @Option(
+            names = "--add-config-file",
+            paramLabel = "FILE",
+            description = "With --alter: a properties file of configs to set.")
+    private Path addFile;
+
+    @Option(names = "--broker-paths", description = "With --alter of a mirror: " + StoreUpload.OPTION_HELP)
+    private boolean brokerPaths;
+
+    @Option(
+            names = "--delete-config",
+            paramLabel = "KEY",
+            split = ",",
+            description = "With --alter: configs to reset to their defaults.")
+    private List<String> delete = new ArrayList<>();
+
+    @Option(names = "--all", description = "With --describe: include static and default configs.")
+    private boolean all;
+
+    @Option(names = "--json", description = "Print JSON.")
+    private boolean json;
+
+    @Mixin
+    private ConnectionOptions connection;
+
+    @Spec
+    private CommandSpec spec;
+
+    private final Screen screen;
+    private final Clusters clusters;
+
+    /** Null unless the entity is a mirror. */
+    private MirrorFile mirrorFile;
+
+    public ConfigsCommand(Screen screen, Clusters clusters) {
+        this.screen = screen;
+        this.clusters = clusters;
+    }
+
+    @Override
+    public Integer call() {
+        if (topic != null) {
+            require(entity == null && name == null, "--topic replaces --entity-type and --entity-name");
+            entity = Entity.TOPICS;
+            name = topic;
+        }
+        require(entity != null, "--entity-type is missing: topics, brokers or cluster-mirrors");
+        require(
+                !brokerPaths || (action.alter && entity == Entity.MIRRORS),
+                "--broker-paths requires --alter of a mirror");
+        require(name != null || ofAll, "--entity-name is missing: specify the " + entity.one);
+        require(name == null || !ofAll, "--entity-name and --entity-default cannot be used together");
+        require(!ofAll || entity == Entity.BROKERS, "--entity-default requires --entity-type brokers");
+        boolean changes = add != null || addFile != null || !delete.isEmpty();
+        require(!action.alter || changes, "--alter requires --add-config, --add-config-file or --delete-config");
+        require(action.alter || !changes, "--add-config, --add-config-file and --delete-config require --alter");
+        require(action.describe || !all, "--all requires --describe");
+        Map<String, String> pairs = pairs(add == null ? "" : add);
+        mirrorFile = entity == Entity.MIRRORS ? MirrorFile.read(addFile, pairs, brokerPaths, screen) : null;
+        Map<String, String> wanted = mirrorFile != null ? mirrorFile.configs() : fileWith(pairs);
+        try (Wire wire = connection.connect(clusters)) {
+            return action.describe ? describe(wire) : alter(wire, wanted);
+        }
+    }
+
+    private Map<String, String> fileWith(Map<String, String> pairs) {
+        Map<String, String> configs = new TreeMap<>();
+        if (addFile != null) {
+            PropertiesFile file = PropertiesFile.read(addFile);
+            file.warnings().forEach(warning -> screen.err().println("Warning: " + warning));
+            configs.putAll(file.values());
+        }
+        configs.putAll(pairs);
+        return configs;
+    }
+
+    private void checkAltered(Wire wire, short errorCode, String errorMessage) {
+        if (mirrorFile != null) {
+            mirrorFile.check(errorCode, errorMessage);
+        }
+        wire.check(errorCode, errorMessage, "Cannot alter " + named());
+    }
+
+    private void require(boolean condition, String otherwise) {
+        if (!condition) {
+            throw new ParameterException(spec.commandLine(), otherwise);
+        }
+    }
+
+    private Map<String, String> pairs(String text) {
+        try {
+            return PropertiesFile.resolve(ConfigPairs.parse(text));
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(spec.commandLine(), "--add-config: " + e.getMessage(), e);
+        }
+    }
+
+    private String resource() {
+        return ofAll ? "" : name;
+    }
+
+    private String named() {
+        return ofAll ? "all brokers" : entity.one + " " + name;
+    }
+
+    /** A broker's own settings are known to that broker alone. */
+    private <T> T ask(Wire wire, Call<T> call) {
+        if (entity == Entity.BROKERS && !ofAll && name.matches("\\d{1,9}")) {
+            int id = Integer.parseInt(name);
+            if (wire.metadata(List.of()).node(id).isPresent()) {
+                return wire.call(id, call);
+            }
+        }
+        return wire.callAny(call);
+    }
+
+    private int describe(Wire wire) {
+        Result<List<ConfigEntry>> result = ask(wire, ConfigCalls.describe(entity.type, List.of(resource()), null))
+                .get(resource());
+        List<ConfigEntry> shown = wire.value(result, "Cannot describe " + named()).stream()
+                .filter(each -> all || setHere(each.source()))
+                .sorted(Comparator.comparing(ConfigEntry::name))
+                .toList();
+        if (json) {
+            screen.out()
+                    .println(Json.write(
+                            shown.stream().map(ConfigsCommand::jsonOf).toList()));
+        } else if (shown.isEmpty()) {
+            screen.err().println("No dynamic configs are set for " + named() + "; --all shows the defaults.");
+        } else {
+            Table table = new Table("KEY", "VALUE", "FROM");
+            shown.forEach(each -> table.row(each.name(), value(each), from(each.source())));
+            table.lines().forEach(screen.out()::println);
+        }
+        return Shell.DONE;
+    }
+
+    private static Map<String, Object> jsonOf(ConfigEntry config) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("key", config.name());
+        map.put("value", config.value());
+        map.put("from", from(config.source()));
+        map.put("readOnly", config.readOnly());
+        return map;
+    }
+
+    private static String value(ConfigEntry config) {
+        return config.sensitive() ? "(hidden)" : config.value() == null ? "" : config.value();
+    }
+
+    /** By Kafka's number for who has set a value. */
+    private static String from(byte source) {
+        return switch (source) {
+            case 1 -> "topic";
+            case 2 -> "broker";
+            case 3 -> "all brokers";
+            case 4 -> "file";
+            case 5 -> "default";
+            case MirrorResource.SOURCE -> "mirror";
+            default -> "source " + source;
+        };
+    }
+
+    private static boolean setHere(byte source) {
+        return source != 4 && source != 5;
+    }
+
+    private int alter(Wire wire, Map<String, String> wanted) {
+        boolean tooLong = wanted.values().stream()
+                .anyMatch(value -> value.getBytes(StandardCharsets.UTF_8).length > Short.MAX_VALUE);
+        String message = entity == Entity.MIRRORS && tooLong ? alterMirror(wire, wanted) : alterConfigs(wire, wanted);
+        List<String> notes = message == null ? List.of() : message.lines().toList();
+        if (!json) {
+            screen.out().println("Completed updating config for " + named() + ".");
+            notes.forEach(note -> screen.out().println("  " + Printable.text(note)));
+        }
+        Map<String, Object> result = new LinkedHashMap<>();
+        result.put("entityType", entity.plural);
+        result.put("entityName", name);
+        result.put("ok", true);
+        result.put("warnings", notes);
+        if (entity == Entity.MIRRORS) {
+            SourceReport report = SourceReport.of(wire, name);
+            report.addTo(result, notes);
+            report.print(screen, json);
+        }
+        if (json) {
+            screen.out().println(Json.write(result));
+        }
+        return Shell.DONE;
+    }
+
+    /** For values that Kafka's request cannot carry, such as a large trust store. Returns the broker's note, or null. */
+    private String alterMirror(Wire wire, Map<String, String> wanted) {
+        Map<String, String> changes = new TreeMap<>(wanted);
+        delete.forEach(key -> changes.put(key, null));
+        MirrorResponse response = wire.mirrors(
+                PrivateApi.ALTER_CLUSTER_MIRROR, new AlterClusterMirrorRequest(name, changes), MirrorResponse.class);
+        checkAltered(wire, response.errorCode(), response.errorMessage());
+        return response.errorMessage();
+    }
+
+    /** Returns the broker's note, or null. */
+    private String alterConfigs(Wire wire, Map<String, String> wanted) {
+        Result<Void> result = ask(wire, ConfigCalls.alter(entity.type, resource(), wanted, delete, false));
+        checkAltered(wire, result.errorCode(), result.message());
+        return result.message();
+    }
+}

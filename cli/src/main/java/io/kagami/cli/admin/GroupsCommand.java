@@ -1,0 +1,209 @@
+package io.kagami.cli.admin;
+
+import io.kagami.cli.Shell;
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.connection.ConnectionOptions;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Groups;
+import io.kagami.cli.wire.Groups.Described;
+import io.kagami.cli.wire.Groups.Listed;
+import io.kagami.cli.wire.Offsets;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.ClusterMetadata;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** {@code kagami groups}: consumer groups, what they have committed and how far that is from the end. */
+@Command(
+        name = "groups",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        description = "List consumer groups, or show their committed offsets and lag. Works with any Kafka cluster.",
+        customSynopsis = "kagami groups [ACTION] [OPTIONS]",
+        footer = {"  kagami groups --list --bootstrap-server kafka1:9092", "  kagami groups --describe --group billing"
+        })
+public final class GroupsCommand implements Callable<Integer> {
+    @ArgGroup(heading = "%nActions:%n")
+    private Action action = new Action();
+
+    private static final class Action {
+        @Option(names = "--list", description = "List consumer groups (default).")
+        boolean list;
+
+        @Option(names = "--describe", description = "Show the committed offset and lag per partition.")
+        boolean describe;
+    }
+
+    @Option(
+            names = "--group",
+            paramLabel = "NAME",
+            description = "Group ids, comma-separated. A value that is the id of an existing group is not split.")
+    private List<String> names = List.of();
+
+    @Option(names = "--all-groups", description = "All groups (default).")
+    private boolean allGroups;
+
+    @Option(names = "--json", description = "Print JSON.")
+    private boolean json;
+
+    @Mixin
+    private ConnectionOptions connection;
+
+    @Spec
+    private CommandSpec spec;
+
+    private final Screen screen;
+    private final Clusters clusters;
+
+    public GroupsCommand(Screen screen, Clusters clusters) {
+        this.screen = screen;
+        this.clusters = clusters;
+    }
+
+    private record Row(Described group, TopicPartition partition, long committed, long end) {
+        /** -1 when the end is unknown, or lies before the commit. */
+        long lag() {
+            return end < committed ? -1 : end - committed;
+        }
+    }
+
+    @Override
+    public Integer call() {
+        if (allGroups && !names.isEmpty()) {
+            throw new ParameterException(spec.commandLine(), "Use either --all-groups or --group, not both.");
+        }
+        try (Wire wire = connection.connect(clusters)) {
+            Groups groups = new Groups(wire);
+            List<Listed> existing = groups.list();
+            List<String> ids = requestedIds(existing);
+            List<Listed> listed = existing.stream()
+                    .filter(group -> ids.isEmpty() || ids.contains(group.group()))
+                    .toList();
+            List<String> missing = ids.stream()
+                    .filter(name ->
+                            listed.stream().noneMatch(group -> group.group().equals(name)))
+                    .toList();
+            // "there is no such group" says it all when nothing else was asked for
+            if (json || missing.isEmpty() || !listed.isEmpty()) {
+                if (action.describe && !action.list) {
+                    describe(wire, groups, listed);
+                } else {
+                    list(listed);
+                }
+            }
+            missing.forEach(name ->
+                    screen.err().println("kagami: there is no group " + Printable.of(name) + " at " + wire.address()));
+            return missing.isEmpty() ? Shell.DONE : Shell.FAILED;
+        }
+    }
+
+    /** A group id may contain commas, so a value is treated as a list only if no group has that id. */
+    private List<String> requestedIds(List<Listed> existing) {
+        Set<String> ids = existing.stream().map(Listed::group).collect(Collectors.toSet());
+        return names.stream()
+                .flatMap(name -> ids.contains(name) ? Stream.of(name) : Stream.of(name.split(",")))
+                .toList();
+    }
+
+    private void list(List<Listed> groups) {
+        if (json) {
+            List<Map<String, Object>> list = new ArrayList<>();
+            for (Listed group : groups) {
+                Map<String, Object> map = new LinkedHashMap<>();
+                map.put("group", group.group());
+                map.put("type", group.type());
+                map.put("protocolType", group.protocolType().isEmpty() ? null : group.protocolType());
+                map.put("state", group.state());
+                map.put("coordinator", group.coordinator());
+                list.add(map);
+            }
+            screen.out().println(Json.write(list));
+        } else if (groups.isEmpty()) {
+            screen.err().println("No groups.");
+        } else {
+            Table table = new Table("GROUP", "TYPE", "PROTOCOL", "STATE", "COORDINATOR");
+            groups.forEach(group -> table.row(
+                    Printable.shorten(group.group()),
+                    group.type(),
+                    group.protocolType().isEmpty() ? "-" : Printable.shorten(group.protocolType()),
+                    group.state() == null ? Numbers.UNKNOWN : group.state(),
+                    group.coordinator()));
+            table.lines().forEach(screen.out()::println);
+        }
+    }
+
+    private void describe(Wire wire, Groups groups, List<Listed> listed) {
+        List<Row> rows = rows(wire, groups, listed);
+        if (json) {
+            List<Map<String, Object>> list = new ArrayList<>();
+            for (Row row : rows) {
+                Map<String, Object> map = new LinkedHashMap<>();
+                map.put("group", Printable.shorten(row.group.group()));
+                map.put("topic", row.partition.topic());
+                map.put("partition", row.partition.partition());
+                map.put("committedOffset", row.committed);
+                map.put("endOffset", Json.known(row.end));
+                map.put("lag", Json.known(row.lag()));
+                map.put("state", row.group.state());
+                map.put("members", Json.known(row.group.members()));
+                list.add(map);
+            }
+            screen.out().println(Json.write(list));
+        } else if (rows.isEmpty()) {
+            screen.err().println("No committed offsets.");
+        } else {
+            Table table = new Table(
+                    "GROUP", "TOPIC", "PARTITION", "COMMITTED-OFFSET", "END-OFFSET", "LAG", "STATE", "MEMBERS");
+            rows.forEach(row -> table.row(
+                    Printable.shorten(row.group.group()),
+                    row.partition.topic(),
+                    row.partition.partition(),
+                    row.committed,
+                    Numbers.plain(row.end),
+                    Numbers.plain(row.lag()),
+                    row.group.state(),
+                    Numbers.plain(row.group.members())));
+            table.lines().forEach(screen.out()::println);
+        }
+    }
+
+    private static List<Row> rows(Wire wire, Groups groups, List<Listed> listed) {
+        Map<Listed, Map<TopicPartition, Long>> committed = new LinkedHashMap<>();
+        listed.forEach(group -> committed.put(group, groups.committed(group)));
+        TreeSet<String> topics = committed.values().stream()
+                .flatMap(offsets -> offsets.keySet().stream())
+                .map(TopicPartition::topic)
+                .collect(Collectors.toCollection(TreeSet::new));
+        if (topics.isEmpty()) {
+            return List.of();
+        }
+        ClusterMetadata metadata = wire.metadata(topics);
+        Map<TopicPartition, Long> ends = new Offsets(wire).ends(metadata);
+        List<Row> rows = new ArrayList<>();
+        committed.forEach((group, offsets) -> {
+            Described described = groups.describe(group);
+            offsets.forEach((partition, offset) ->
+                    rows.add(new Row(described, partition, offset, ends.getOrDefault(partition, -1L))));
+        });
+        return rows;
+    }
+}

@@ -1,0 +1,2 @@
+/** The commands for topics, groups, configs and ACLs. */
+package io.kagami.cli.admin;

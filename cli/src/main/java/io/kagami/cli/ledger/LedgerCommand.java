@@ -1,0 +1,126 @@
+package io.kagami.cli.ledger;
+
+import io.kagami.cli.Shell;
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.connection.ConnectionOptions;
+import io.kagami.cli.option.TopicFilter;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.Wire;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** {@code kagami ledger}: what mirrors could not copy, and what was cut. */
+@Command(
+        name = "ledger",
+        mixinStandardHelpOptions = true,
+        sortOptions = false,
+        abbreviateSynopsis = true,
+        description = "Show the loss ledger: offset ranges that were truncated or could"
+                + " not be mirrored, their backup files, and the unclean elections and recoveries of this cluster.",
+        footer = {
+            "  kagami ledger --mirror prod",
+            "  kagami ledger --mirror prod --acknowledge",
+            "  kagami ledger --topics 'orders.*' --json"
+        })
+public final class LedgerCommand implements Callable<Integer> {
+    @Option(
+            names = "--mirror",
+            paramLabel = "NAME",
+            description = "Mirror name, also of a deleted mirror (default: all).")
+    private String mirror;
+
+    @Option(
+            names = "--topics",
+            paramLabel = "TOPIC",
+            description = "Topic names or regexes, comma-separated (default: all).")
+    private List<String> topics = new ArrayList<>();
+
+    @Option(
+            names = "--acknowledge",
+            description = "Acknowledge the listed entries. They stay in the ledger, but no longer cause warnings.")
+    private boolean acknowledge;
+
+    @Option(names = "--json", description = "Print JSON.")
+    private boolean json;
+
+    @Mixin
+    private ConnectionOptions connection;
+
+    @Spec
+    private CommandSpec spec;
+
+    private final Screen screen;
+    private final Clusters clusters;
+
+    public LedgerCommand(Screen screen, Clusters clusters) {
+        this.screen = screen;
+        this.clusters = clusters;
+    }
+
+    @Override
+    public Integer call() {
+        Predicate<String> wanted = wanted();
+        List<Map<String, Object>> entries = new ArrayList<>();
+        try (Wire wire = connection.connect(clusters)) {
+            new Ledger(wire).entries(mirror, wanted, entries::add);
+            if (entries.isEmpty() && mirror != null) {
+                ReceiptAction.requireKnown(wire, mirror);
+            }
+            if (acknowledge) {
+                acknowledge(new Ledger(wire), entries);
+            } else {
+                print(entries);
+            }
+        }
+        return Shell.DONE;
+    }
+
+    /** The entries are printed even after a failure, because some may be acknowledged by then. */
+    private void acknowledge(Ledger ledger, List<Map<String, Object>> entries) {
+        Map<Boolean, List<Map<String, Object>>> selected = entries.stream()
+                .collect(Collectors.partitioningBy(entry -> mirror == null || mirror.equals(entry.get("mirror"))));
+        int count;
+        try {
+            count = ledger.acknowledge(selected.get(true));
+        } finally {
+            print(entries);
+        }
+        screen.err().println("Acknowledged " + count + (count == 1 ? " entry." : " entries."));
+        if (selected.get(false).stream().anyMatch(entry -> !entry.containsKey(Ledger.ACKNOWLEDGED))) {
+            screen.err().println("To acknowledge the entries of the whole cluster too, leave out --mirror.");
+        }
+    }
+
+    private void print(List<Map<String, Object>> entries) {
+        if (json) {
+            screen.out().println(Json.write(entries));
+        } else if (entries.isEmpty()) {
+            screen.err()
+                    .println("No entries: no truncation or offset gap was recorded. For the lag at "
+                            + "failover, run: kagami mirrors receipt NAME");
+        } else if (screen.live()) {
+            entries.forEach(new LedgerView(screen)::print);
+        } else {
+            LedgerRows.entries(entries).lines().forEach(screen.out()::println);
+        }
+    }
+
+    private Predicate<String> wanted() {
+        List<String> words = TopicFilter.split(topics);
+        if (words.isEmpty() || words.contains("all")) {
+            return topic -> true;
+        }
+        return TopicFilter.anyOf(words, spec);
+    }
+}

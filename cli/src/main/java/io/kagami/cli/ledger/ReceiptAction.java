@@ -1,0 +1,126 @@
+package io.kagami.cli.ledger;
+
+import io.kagami.cli.Shell;
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.MirrorAction;
+import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.PrivateApi;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code kagami mirrors receipt}: the last failover or handover of each topic. */
+@Command(
+        name = "receipt",
+        customSynopsis = "kagami mirrors receipt NAME [OPTIONS]",
+        description = {
+            "Show the failover report: what was mirrored and what was lost.",
+            "If a topic was handed over since, it shows that handover."
+        },
+        footer = {"  kagami mirrors receipt prod", "  kagami mirrors receipt prod --topics orders --json"})
+public final class ReceiptAction extends MirrorAction {
+    @Parameters(index = "0", paramLabel = MIRROR_LABEL)
+    private String mirror;
+
+    @Mixin
+    private TopicOptions selection;
+
+    @Option(names = "--by-partition", description = "Show the offsets of every partition.")
+    private boolean byPartition;
+
+    public ReceiptAction(Screen screen, Clusters clusters) {
+        super(screen, clusters);
+    }
+
+    @Override
+    protected int run() {
+        Predicate<String> shown = selection.filter();
+        try (Wire wire = connect()) {
+            return receipt(wire, shown);
+        }
+    }
+
+    private int receipt(Wire wire, Predicate<String> shown) {
+        Map<String, Map<String, Object>> last = new TreeMap<>();
+        new Ledger(wire).receipts(mirror, shown, receipt -> last.put(String.valueOf(receipt.get("topic")), receipt));
+        if (json) {
+            printJson(List.copyOf(last.values()));
+        } else if (last.isEmpty()) {
+            requireKnown(wire, mirror);
+            screen.err()
+                    .println("No failover report: no " + (selection.isAll() ? "" : "selected ") + "topic of mirror "
+                            + mirror + " has been stopped.");
+        } else {
+            List<Map<String, Object>> handovers =
+                    last.values().stream().filter(HandoverReceipts::isHandover).toList();
+            last.values().removeIf(HandoverReceipts::isHandover);
+            if (!last.isEmpty()) {
+                printFailovers(last);
+            }
+            if (!handovers.isEmpty()) {
+                print(last.isEmpty() ? List.of() : List.of(""));
+                printHandovers(handovers);
+            }
+        }
+        return Shell.DONE;
+    }
+
+    private void printHandovers(List<Map<String, Object>> receipts) {
+        if (byPartition || !screen.live()) {
+            print(HandoverReceipts.table(receipts).lines());
+        }
+        HandoverReceipts.summary(receipts)
+                .forEach(line -> screen.fit(line).forEach(screen.terminal().out()::println));
+    }
+
+    private void printFailovers(Map<String, Map<String, Object>> last) {
+        if (screen.live() && !byPartition) {
+            print(ReceiptSummary.lines(screen, mirror, last));
+        } else {
+            print(LedgerRows.receipts(last.values()).lines());
+            last.forEach((topic, receipt) -> {
+                LedgerRows.offsetsAge(receipt)
+                        .map(Printable::text)
+                        .ifPresent((hasFixedLayout() ? screen.err() : screen.out())::println);
+                if (receipt.get("differences") instanceof List<?> differences) {
+                    differences.forEach(
+                            text -> screen.out().println(Printable.text(topic + " differs from the source: " + text)));
+                }
+            });
+            screen.err()
+                    .println("MIRRORED-TO is the offset after the last mirrored record. END-OFFSET also"
+                            + " includes the control records written at failover.");
+        }
+    }
+
+    /** A mirror that was deleted is known by what the ledger has of it. */
+    static void requireKnown(Wire wire, String mirror) {
+        ListClusterMirrorsResponse answer = wire.mirrors(
+                PrivateApi.LIST_CLUSTER_MIRRORS, new ListClusterMirrorsRequest(), ListClusterMirrorsResponse.class);
+        boolean[] known = {
+            answer.mirrors().stream().anyMatch(each -> each.mirror().equals(mirror))
+        };
+        if (!known[0]) {
+            new Ledger(wire).receipts(mirror, topic -> true, receipt -> known[0] = true);
+        }
+        if (!known[0]) {
+            new Ledger(wire).entries(mirror, topic -> true, entry -> known[0] = true);
+        }
+        if (!known[0]) {
+            throw new Refused("There is no mirror " + mirror
+                    + ", and the ledger has no entries for it. List mirrors with: kagami mirrors list");
+        }
+    }
+}

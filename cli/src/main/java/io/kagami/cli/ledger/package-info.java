@@ -1,0 +1,2 @@
+/** Prints the loss ledger and the receipts. */
+package io.kagami.cli.ledger;

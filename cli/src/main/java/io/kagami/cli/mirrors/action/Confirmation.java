@@ -1,0 +1,77 @@
+package io.kagami.cli.mirrors.action;
+
+import io.kagami.cli.ExitHint;
+import io.kagami.cli.view.LivePanel;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.TerminalText;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.platform.Tasks;
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
+import picocli.CommandLine.Option;
+
+/** Shows what a command would do, and asks the operator before it runs. */
+public final class Confirmation {
+    /** No other request has this timeout, so in the shell a preview has its own connection and cannot delay the command. */
+    public static final Duration PREVIEW_TIME = Duration.ofSeconds(140);
+
+    private static final String DECLINED = "Not confirmed. Nothing was changed.";
+
+    @Option(names = "--yes", description = "Skip the preview and the prompt in a terminal.")
+    private boolean yes;
+
+    public boolean isNeeded(MirrorAction action) {
+        return !yes && action.mayPrompt();
+    }
+
+    /** Runs a preview. Returns empty, and prints the reason, if it fails or exceeds the limit. */
+    public static <T> Optional<T> preview(MirrorAction action, Duration limit, Function<Wire, T> request) {
+        Screen terminal = action.screen.terminal();
+        LivePanel panel = new LivePanel(terminal);
+        String reason;
+        try (Wire wire = action.connect(PREVIEW_TIME)) {
+            panel.draw(List.of("Preparing the preview, for up to " + limit.toSeconds() + " s. --yes skips it."));
+            return Optional.of(CompletableFuture.supplyAsync(() -> request.apply(wire), Tasks.blocking("preview"))
+                    .get(limit.toMillis(), TimeUnit.MILLISECONDS));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof Refused unknown && Wire.isUnsupported(unknown)) {
+                throw unknown;
+            }
+            reason = e.getCause() instanceof Refused refused
+                    ? refused.getMessage()
+                    : e.getCause().toString();
+        } catch (TimeoutException e) {
+            reason = "The cluster has not responded within " + limit.toSeconds() + " s.";
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new Refused("Interrupted. Nothing was changed.", e);
+        } finally {
+            panel.erase();
+        }
+        terminal.fit("No preview is available. " + reason).forEach(terminal.out()::println);
+        return Optional.empty();
+    }
+
+    /** @throws Refused unless the operator agrees */
+    public static void ask(Screen screen, String consequence, String question) {
+        PrintWriter terminal = screen.terminal().out();
+        terminal.println();
+        screen.fit(consequence).forEach(terminal::println);
+        ExitHint.set(() -> terminal.println("\n" + DECLINED));
+        String reply = screen.keyboard().readLine(TerminalText.escape(question) + " [y/N] ");
+        ExitHint.clear();
+        if (reply == null
+                || !reply.strip().matches("(?i)y|yes")
+                || Thread.currentThread().isInterrupted()) {
+            throw new Refused(DECLINED);
+        }
+    }
+}

@@ -1,0 +1,245 @@
+package io.kagami.cli.mirrors.action;
+
+import io.kagami.cli.Shell;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.LossTable;
+import io.kagami.cli.view.NoticeJson;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.PlanLines;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.TopicNotes;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.ForwardedTopic;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Prints the response to a command that changes a mirror.
+ *
+ * @param wholeMirror the command is about the mirror itself, not about topics
+ * @param everyTopic print a line for each topic instead of a summary
+ * @param plan the causes are those of a push, a handover or forwarding
+ */
+public record MirrorResult(
+        Screen screen,
+        String mirror,
+        boolean json,
+        boolean wholeMirror,
+        boolean dryRun,
+        boolean everyTopic,
+        boolean plan) {
+    public static MirrorResult ofMirror(MirrorAction action, String mirror, boolean dryRun) {
+        return new MirrorResult(action.screen, mirror, action.json, true, dryRun, action.hasFixedLayout(), false);
+    }
+
+    public static MirrorResult ofTopics(MirrorAction action, String mirror, boolean dryRun) {
+        return new MirrorResult(action.screen, mirror, action.json, false, dryRun, action.hasFixedLayout(), false);
+    }
+
+    public MirrorResult asPlan() {
+        return new MirrorResult(screen, mirror, json, wholeMirror, dryRun, everyTopic, true);
+    }
+
+    /** Returns the exit code. */
+    public int print(MirrorResponse response, String verb) {
+        warnings(response).forEach(screen.err()::println);
+        if (response.errorCode() != 0) {
+            throw refusal(response);
+        }
+        List<TopicResult> done = succeeded(response);
+        boolean ok = done.size() == response.topics().size();
+        if (json) {
+            screen.out().println(Json.write(resultJson(response, ok)));
+        }
+        errors(response, "kagami: topic ").forEach(screen.err()::println);
+        String lowerCase = verb.toLowerCase(Locale.ROOT);
+        if (!json && (!done.isEmpty() || wholeMirror)) {
+            (dryRun
+                            ? heading("Dry run, nothing was changed. ", "The command would have " + lowerCase, done)
+                            : screen.fit(sentence(verb, done)))
+                    .forEach(screen.out()::println);
+            losses(done).orElseGet(() -> notes(done)).forEach(screen.out()::println);
+        } else if (!json && ok) {
+            screen.err()
+                    .println("No topic matches; none was " + (plan ? "changed" : lowerCase) + " in mirror " + mirror
+                            + ".");
+        }
+        return ok ? Shell.DONE : Shell.FAILED;
+    }
+
+    /** Prints a dry run before a prompt. Warnings and refusals come last, where they cannot scroll away. */
+    public void printPreview(MirrorResponse response) {
+        List<TopicResult> done = succeeded(response);
+        List<String> heading = response.errorCode() != 0
+                ? screen.fit("No preview is available: " + Wire.sentence(response.errorCode(), response.errorMessage()))
+                : done.isEmpty() && !wholeMirror
+                        ? screen.fit("Preview: no topic would be changed.")
+                        : heading("", "Preview for", done);
+        Stream.of(heading, notes(done), warnings(response), errors(response, "Would be refused: "))
+                .flatMap(List::stream)
+                .forEach(screen.terminal().out()::println);
+    }
+
+    /** A dry run leads with the topics that a drain would not stop. */
+    private List<String> heading(String prefix, String verb, List<TopicResult> done) {
+        Map<Boolean, List<TopicResult>> blocked =
+                done.stream().collect(Collectors.partitioningBy(MirrorResult::isBlocked));
+        if (blocked.get(true).isEmpty()) {
+            return screen.fit(prefix + sentence(verb, done));
+        }
+        List<String> lines =
+                new ArrayList<>(screen.fit(prefix + sentence("The drain is blocked for", blocked.get(true))));
+        if (!blocked.get(false).isEmpty()) {
+            lines.addAll(screen.fit(sentence("After its timeout, it would stop only", blocked.get(false))));
+        }
+        return lines;
+    }
+
+    private static boolean isBlocked(TopicResult topic) {
+        return topic.causes().stream().anyMatch(cause -> cause.is(StatusCode.DRAIN_BLOCKED));
+    }
+
+    /** Prints the JSON of a command that has failed as a whole, if JSON is wanted, and returns the exception to throw. */
+    public Refused refusal(short errorCode, String errorMessage) {
+        return refusal(new MirrorResponse(errorCode, errorMessage, List.of(), List.of()));
+    }
+
+    private Refused refusal(MirrorResponse response) {
+        if (json) {
+            screen.out().println(Json.write(resultJson(response, false)));
+        }
+        return new Refused("Mirror " + mirror + ": " + Wire.sentence(response.errorCode(), response.errorMessage()));
+    }
+
+    private static List<TopicResult> succeeded(MirrorResponse response) {
+        return response.topics().stream()
+                .filter(topic -> topic.errorCode() == 0)
+                .toList();
+    }
+
+    private static List<String> warnings(MirrorResponse response) {
+        return response.warnings().stream()
+                .map(warning -> "Warning: " + Printable.text(warning))
+                .toList();
+    }
+
+    private List<String> errors(MirrorResponse response, String prefix) {
+        return lines(
+                response.topics().stream().filter(topic -> topic.errorCode() != 0),
+                prefix,
+                topic -> Stream.of(Wire.sentence(topic.errorCode(), topic.errorMessage())));
+    }
+
+    /** Replaces the notes of a failover when there are too many, because the first few could omit the largest loss. */
+    private Optional<List<String>> losses(List<TopicResult> done) {
+        if (everyTopic || plan || done.stream().anyMatch(topic -> topic.loss() == null)) {
+            return Optional.empty();
+        }
+        TopicNotes notes = new TopicNotes();
+        Map<String, FailoverLoss> losses = new LinkedHashMap<>();
+        done.forEach(topic -> {
+            notes.add(topic.topic(), topic.errorMessage());
+            losses.put(topic.topic(), topic.loss());
+        });
+        if (!notes.isTruncated()) {
+            return Optional.empty();
+        }
+        String details =
+                "For group offsets and differences, run: " + CommandText.of("kagami mirrors receipt {mirror}", mirror);
+        return Optional.of(Stream.concat(LossTable.lines(screen, losses).stream(), Stream.of(details))
+                .toList());
+    }
+
+    private List<String> notes(List<TopicResult> done) {
+        return lines(
+                        done.stream(),
+                        "  ",
+                        topic -> everyTopic || topic.causes().isEmpty()
+                                ? Stream.ofNullable(topic.errorMessage())
+                                : topic.causes().stream().map(Notice::text))
+                .stream()
+                .flatMap(line -> screen.fit(line).stream())
+                .toList();
+    }
+
+    private List<String> lines(Stream<TopicResult> topics, String prefix, Function<TopicResult, Stream<String>> texts) {
+        if (everyTopic) {
+            return topics.flatMap(topic ->
+                            texts.apply(topic).map(text -> prefix + topic.topic() + ": " + Printable.text(text)))
+                    .toList();
+        }
+        TopicNotes notes = new TopicNotes();
+        Map<Boolean, List<TopicResult>> planned = topics.collect(Collectors.partitioningBy(this::printsByCode));
+        planned.get(false).forEach(topic -> texts.apply(topic).forEach(text -> notes.add(topic.topic(), text)));
+        return Stream.concat(PlanLines.of(planned.get(true), prefix).stream(), notes.lines(prefix).stream())
+                .toList();
+    }
+
+    /** Forwarded topics and the applications that keep a drain waiting must not be hidden among the notes of other topics. */
+    private boolean printsByCode(TopicResult topic) {
+        return isBlocked(topic)
+                || topic.causes().stream()
+                        .anyMatch(
+                                cause -> plan || cause.is(StatusCode.FORWARD_ENDS) || ForwardedTopic.isUnmoved(cause));
+    }
+
+    private String sentence(String verb, List<TopicResult> done) {
+        if (wholeMirror) {
+            return verb + " mirror " + mirror + ".";
+        }
+        List<String> names = done.stream().map(TopicResult::topic).toList();
+        return verb + " " + Numbers.of(names.size(), "topic") + " in mirror " + mirror + ": "
+                + (everyTopic ? String.join(", ", names) : TopicNotes.names(names));
+    }
+
+    public Map<String, Object> resultJson(MirrorResponse response, boolean ok) {
+        List<Map<String, Object>> results = new ArrayList<>();
+        for (TopicResult topic : response.topics()) {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("topic", topic.topic());
+            map.put("error", topic.errorCode() == 0 ? null : Wire.errorName(topic.errorCode()));
+            map.put("errorMessage", topic.errorCode() == 0 ? null : topic.errorMessage());
+            if (topic.errorCode() == 0 && topic.errorMessage() != null) {
+                map.put("note", topic.errorMessage());
+            }
+            if (!topic.causes().isEmpty()) {
+                map.put("causes", NoticeJson.of(topic.causes()));
+            }
+            results.add(map);
+        }
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("mirror", mirror);
+        map.put("ok", ok);
+        if (dryRun) {
+            map.put("dryRun", true);
+            if (response.topics().stream().anyMatch(MirrorResult::isBlocked)) {
+                map.put("blocked", true);
+            }
+        } else if (response.operationId() != null) {
+            map.put("operationId", response.operationId());
+        }
+        map.put("error", response.errorCode() == 0 ? null : Wire.errorName(response.errorCode()));
+        map.put("errorMessage", response.errorMessage());
+        map.put("topics", results);
+        map.put("warnings", response.warnings());
+        if (!response.notices().isEmpty()) {
+            map.put("notices", NoticeJson.of(response.notices()));
+        }
+        return map;
+    }
+}

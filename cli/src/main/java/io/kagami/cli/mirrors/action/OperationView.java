@@ -1,0 +1,138 @@
+package io.kagami.cli.mirrors.action;
+
+import io.kagami.cli.ExitHint;
+import io.kagami.cli.mirrors.report.MirrorRows;
+import io.kagami.cli.view.Bar;
+import io.kagami.cli.view.LivePanel;
+import io.kagami.cli.view.NoticeJson;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.view.TextFit;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/** Shows an operation's progress: as a bar in a terminal, otherwise as an occasional line on standard error. Thread-safe. */
+public final class OperationView {
+    private static final long DRAIN_LINE_MS = 3_000;
+    private static final long LINE_MS = 10_000;
+    private static final int BAR_COLUMNS = 20;
+    private static final int REASON_LINES_MAX = 3;
+
+    private final Screen screen;
+    private final boolean live;
+    private final Watch lag;
+    private final LivePanel panel;
+    private Long printedAtMs;
+    private boolean closed;
+
+    /** @param shown the topics whose lag is shown below the bar of a drain or handover */
+    public OperationView(Screen screen, boolean json, String mirror, Predicate<String> shown) {
+        this.screen = screen;
+        this.live = screen.live() && !json;
+        this.lag = new Watch(screen, List.of(mirror), all -> MirrorRows.only(all, shown, false));
+        this.panel = new LivePanel(screen);
+    }
+
+    void show(MirrorOperation operation, Wire wire, long nowMs) {
+        String state = operation.state().name();
+        String label =
+                state.charAt(0) + state.substring(1).toLowerCase(Locale.ROOT).replace('_', ' ');
+        String count = (operation.total() == 0 ? "" : topics(operation) + " topics, ") + "id " + operation.id();
+        if (!live) {
+            Notice reason = operation.waitingFor();
+            print(
+                    label + ": " + (reason == null ? count : Printable.text(reason.text())),
+                    nowMs,
+                    reason == null ? LINE_MS : DRAIN_LINE_MS);
+            return;
+        }
+        double fraction = operation.total() == 0 ? -1 : (double) operation.done() / operation.total();
+        List<String> lines =
+                new ArrayList<>(List.of(label + " " + Bar.of(fraction, BAR_COLUMNS, screen.unicode()) + "  " + count));
+        if (operation.waitingFor() != null) {
+            lines.addAll(TextFit.wrap(
+                    "Waiting: " + Printable.text(operation.waitingFor().text()),
+                    screen.size().get().panelColumns(),
+                    REASON_LINES_MAX,
+                    screen.unicode()));
+            lines.addAll(lag.lines(wire, lines.size()));
+        }
+        draw(lines);
+    }
+
+    private synchronized void print(String line, long nowMs, long intervalMs) {
+        if (printedAtMs == null) {
+            printedAtMs = nowMs;
+        } else if (!closed && nowMs - printedAtMs >= intervalMs) {
+            printedAtMs = nowMs;
+            screen.err().println(line);
+        }
+    }
+
+    private synchronized void draw(List<String> lines) {
+        if (!closed) {
+            panel.draw(lines);
+        }
+    }
+
+    /** Prints a hint if Ctrl-C ends the process before the view is closed. */
+    void onExit(Supplier<String> hint) {
+        ExitHint.set(() -> {
+            synchronized (this) {
+                closed = true;
+                screen.err().println("\n" + hint.get());
+            }
+        });
+    }
+
+    /** A poll that is still in flight shows nothing after this. */
+    synchronized void close() {
+        ExitHint.clear();
+        closed = true;
+        if (live) {
+            panel.draw(List.of());
+        }
+    }
+
+    private static String topics(MirrorOperation operation) {
+        return operation.done() + " of " + operation.total();
+    }
+
+    public static List<String> table(List<MirrorOperation> operations) {
+        Table table = new Table("OPERATION", "KIND", "STATE", "TOPICS", "CREATED");
+        for (MirrorOperation each : operations) {
+            table.row(
+                    each.id(),
+                    each.kind(),
+                    each.state(),
+                    topics(each),
+                    Instant.ofEpochSecond(each.createdAtMs() / 1000));
+        }
+        return table.lines();
+    }
+
+    public static Map<String, Object> json(MirrorOperation operation) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("operationId", operation.id());
+        map.put("kind", operation.kind().name());
+        map.put("state", operation.state().name());
+        map.put("createdAtMs", operation.createdAtMs());
+        map.put("done", operation.done());
+        map.put("total", operation.total());
+        map.put("idleMs", operation.idleMs());
+        if (operation.waitingFor() != null) {
+            map.put("waitingFor", NoticeJson.of(operation.waitingFor()));
+        }
+        return map;
+    }
+}

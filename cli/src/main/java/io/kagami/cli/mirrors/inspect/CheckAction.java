@@ -1,0 +1,115 @@
+package io.kagami.cli.mirrors.inspect;
+
+import io.kagami.cli.Shell;
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.MirrorAction;
+import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.FindingLines;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.PrivateApi;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code kagami mirrors check}: whether a mirror is ready for a failover. */
+@Command(
+        name = "check",
+        customSynopsis = "kagami mirrors check NAME [OPTIONS]",
+        description = {"Exit with 0 only if the mirror is ready for failover."},
+        footer = {"  kagami mirrors check prod --max-lag 10"})
+public final class CheckAction extends MirrorAction {
+    /** The server may wait for the mirror's coordinator, the source and the partition leaders. */
+    static final Duration REQUEST_TIME = Duration.ofSeconds(60);
+
+    private static final long MAX_LAG_DEFAULT_S = 30;
+    private static final long MAX_LAG_LIMIT_S = 1_000_000_000;
+
+    @Parameters(index = "0", paramLabel = MIRROR_LABEL)
+    private String mirror;
+
+    @Mixin
+    private TopicOptions selection;
+
+    @Option(
+            names = "--max-lag",
+            paramLabel = "SECONDS",
+            description = "The lag that a failover may lose (default: " + MAX_LAG_DEFAULT_S + ").")
+    private Long maxLagSeconds;
+
+    public CheckAction(Screen screen, Clusters clusters) {
+        super(screen, clusters);
+    }
+
+    @Override
+    protected int run() {
+        require(maxLag() >= 0 && maxLag() <= MAX_LAG_LIMIT_S, "--max-lag must be 0 to " + MAX_LAG_LIMIT_S + " seconds");
+        try (Wire wire = connect(REQUEST_TIME)) {
+            return check(wire, selection.request(mirror, List.of()));
+        }
+    }
+
+    private long maxLag() {
+        return maxLagSeconds == null ? MAX_LAG_DEFAULT_S : maxLagSeconds;
+    }
+
+    private int check(Wire wire, MirrorTopicsRequest request) {
+        long maxLagMs = maxLag() * 1000;
+        CheckClusterMirrorResponse checked = wire.mirrors(
+                PrivateApi.CHECK_CLUSTER_MIRROR,
+                new MirrorTopicsRequest(
+                        request.mirror(),
+                        request.topics(),
+                        request.exclude(),
+                        List.of(MirrorTopicsRequest.MAX_LAG_OPTION + maxLagMs),
+                        null,
+                        null,
+                        maxLagMs),
+                CheckClusterMirrorResponse.class);
+        wire.check(checked.errorCode(), checked.errorMessage(), "Cannot check mirror " + request.mirror());
+        boolean ready = checked.findings().stream().allMatch(finding -> finding.severity() == Severity.WARNING);
+        List<String> lines = new ArrayList<>();
+        if (json) {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("mirror", request.mirror());
+            map.put("ready", ready);
+            map.put("topics", checked.topics());
+            map.put("partitions", checked.partitions());
+            map.put("lagMs", Json.known(checked.lagMs()));
+            map.put("maxLagMs", maxLagMs);
+            map.put("offsetsAgeMs", checked.offsetsAgeMs() == null ? null : Json.known(checked.offsetsAgeMs()));
+            map.put("findings", FindingLines.json(checked.findings()));
+            lines.add(Json.write(map));
+        } else {
+            lines.add("Mirror " + request.mirror() + (ready ? " is ready" : " is NOT ready") + " for failover: "
+                    + Numbers.of(checked.topics(), "topic") + ", " + Numbers.of(checked.partitions(), "partition")
+                    + ", lag " + (checked.lagMs() < 0 ? "unknown" : Numbers.seconds(checked.lagMs())) + " (--max-lag "
+                    + maxLag() + ").");
+            if (checked.offsetsAgeMs() != null) {
+                lines.add(
+                        checked.offsetsAgeMs() < 0
+                                ? "The age of the group offsets is unknown."
+                                : "Group offsets are up to " + Numbers.seconds(checked.offsetsAgeMs())
+                                        + " old; consumers would repeat the work since.");
+            }
+            lines.addAll(FindingLines.section("Reasons", checked.findings(), Severity.ERROR));
+            lines.addAll(FindingLines.section("Warnings", checked.findings(), Severity.WARNING));
+        }
+        lines.stream()
+                .flatMap(line -> json ? Stream.of(line) : screen.fit(line).stream())
+                .forEach(screen.out()::println);
+        return ready ? Shell.DONE : Shell.FAILED;
+    }
+}

@@ -1,0 +1,179 @@
+package io.kagami.cli.mirrors.inspect;
+
+import io.kagami.cli.Shell;
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.file.MirrorFile;
+import io.kagami.cli.mirrors.action.MirrorAction;
+import io.kagami.cli.mirrors.action.SourceOptions;
+import io.kagami.cli.mirrors.action.TruncationOptions;
+import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.FindingLines;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorError;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
+import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.PlannedTopic;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.FindingKind;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** {@code kagami mirrors plan}: what a start would do, and what would keep it from working. */
+@Command(
+        name = "plan",
+        customSynopsis = "kagami mirrors plan NAME [OPTIONS]",
+        description = {
+            "Preview a start: topics, ACLs, name clashes, configs and disk.",
+            "With --source or --mirror-config, it plans a mirror that does not exist yet."
+        },
+        footer = {"  kagami mirrors plan prod --source kafka1:9092", "  kagami mirrors plan prod --topics 'orders.*'"})
+public final class PlanAction extends MirrorAction {
+    /** The server may wait for the mirror's coordinator and for every source broker. */
+    static final Duration REQUEST_TIME = Duration.ofSeconds(150);
+
+    @Parameters(index = "0", paramLabel = MIRROR_LABEL)
+    private String mirror;
+
+    @Mixin
+    private TopicOptions selection;
+
+    @Mixin
+    private SourceOptions source;
+
+    @Mixin
+    private TruncationOptions truncation;
+
+    public PlanAction(Screen screen, Clusters clusters) {
+        super(screen, clusters);
+    }
+
+    @Override
+    protected int run() {
+        MirrorTopicsRequest start = selection.request(mirror, truncation.options());
+        MirrorFile file = source.read(this, mirror);
+        Map<String, String> configs = source.definesMirror() ? source.configs(this, file) : Map.of();
+        require(
+                !source.definesMirror() || !configs.isEmpty(),
+                "--mirror-config is empty: set bootstrap.servers or use --source");
+        try (Wire wire = connect(REQUEST_TIME)) {
+            return plan(wire, new PlanClusterMirrorRequest(start, configs), file);
+        }
+    }
+
+    private int plan(Wire wire, PlanClusterMirrorRequest request, MirrorFile file) {
+        PlanClusterMirrorResponse plan =
+                wire.mirrors(PrivateApi.PLAN_CLUSTER_MIRROR, request, PlanClusterMirrorResponse.class);
+        file.check(plan.errorCode(), plan.errorMessage());
+        wire.check(plan.errorCode(), plan.errorMessage() + advice(plan.errorCode()), "Cannot plan mirror " + mirror);
+        List<MirrorFinding> findings = new ArrayList<>(plan.findings());
+        LongSummaryStatistics sizes = plan.topics().stream()
+                .filter(topic -> topic.action().equals("CREATE"))
+                .mapToLong(PlannedTopic::bytes)
+                .summaryStatistics();
+        boolean reached = plan.sourceClusterId() != null;
+        DiskForecast disk = new DiskForecast(
+                !reached || sizes.getMin() < 0 ? -1 : sizes.getSum(),
+                plan.replicationFactor(),
+                reached ? DiskForecast.freeBytes(wire, findings) : Map.of(),
+                !plan.startPosition().equals("earliest"));
+        findings.addAll(disk.findings());
+        long problems = findings.stream()
+                .filter(finding -> finding.severity() == Severity.ERROR)
+                .count();
+        (json
+                        ? List.of(Json.write(json(mirror, plan, disk, findings, problems == 0)))
+                        : lines(plan, disk, findings, problems))
+                .forEach(screen.out()::println);
+        return problems == 0 ? Shell.DONE : Shell.FAILED;
+    }
+
+    private static String advice(short errorCode) {
+        if (errorCode == MirrorError.UNKNOWN_CLUSTER_MIRROR.code()) {
+            return " To plan a new mirror, add --source or --mirror-config.";
+        }
+        return errorCode == MirrorError.CLUSTER_MIRROR_ALREADY_EXISTS.code()
+                ? " To plan with its stored configs, leave out --source and --mirror-config."
+                : "";
+    }
+
+    private static List<String> lines(
+            PlanClusterMirrorResponse plan, DiskForecast disk, List<MirrorFinding> findings, long problems) {
+        List<String> lines = new ArrayList<>();
+        if (plan.sourceClusterId() != null) {
+            lines.add("Source: cluster " + Printable.of(plan.sourceClusterId()) + " with "
+                    + Numbers.of(plan.sourceBrokers(), "broker") + ". Start position: " + plan.startPosition() + ".");
+            Table table = new Table("TOPIC", "ACTION", "PARTITIONS", "SIZE", "RULE");
+            plan.topics()
+                    .forEach(topic -> table.row(
+                            topic.topic(),
+                            topic.action(),
+                            topic.partitions(),
+                            topic.action().equals("CREATE") ? Numbers.bytes(topic.bytes()) : "-",
+                            topic.detail()));
+            lines.add("");
+            lines.addAll(table.lines());
+            lines.addAll(List.of("", disk.summary()));
+        }
+        lines.addAll(FindingLines.section("Problems", findings, Severity.ERROR));
+        lines.addAll(FindingLines.section("Not checked", findings, Severity.UNKNOWN));
+        lines.addAll(FindingLines.section("Warnings", findings, Severity.WARNING));
+        lines.addAll(List.of(
+                "",
+                (problems == 0
+                                ? risksFailover(findings)
+                                        ? "The mirror would work, but a failover is at risk."
+                                        : "No problems found."
+                                : Numbers.of(problems, "problem") + " would keep the mirror from working.")
+                        + " Nothing was changed."));
+        return lines;
+    }
+
+    private static Map<String, Object> json(
+            String mirror,
+            PlanClusterMirrorResponse plan,
+            DiskForecast disk,
+            List<MirrorFinding> findings,
+            boolean ok) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("mirror", mirror);
+        map.put("ok", ok);
+        map.put("sourceClusterId", plan.sourceClusterId());
+        map.put("startPosition", plan.startPosition());
+        map.put("bytes", Json.known(disk.bytes()));
+        map.put("bytesPerBroker", Json.known(disk.bytesPerBroker()));
+        map.put("leastFreeBytes", Json.known(disk.leastFreeBytes()));
+        map.put("topics", plan.topics().stream().map(PlanAction::json).toList());
+        map.put("findings", FindingLines.json(findings));
+        return map;
+    }
+
+    private static Map<String, Object> json(PlannedTopic topic) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("topic", topic.topic());
+        map.put("action", topic.action());
+        map.put("partitions", topic.partitions());
+        map.put("bytes", Json.known(topic.bytes()));
+        map.put("rule", topic.detail());
+        return map;
+    }
+
+    private static boolean risksFailover(List<MirrorFinding> findings) {
+        return findings.stream()
+                .anyMatch(finding -> finding.is(FindingKind.GROUPS) || finding.is(FindingKind.REPLICAS));
+    }
+}

@@ -1,0 +1,2 @@
+/** The subcommands that change nothing. */
+package io.kagami.cli.mirrors.inspect;

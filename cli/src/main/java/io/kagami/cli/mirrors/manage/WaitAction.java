@@ -1,0 +1,74 @@
+package io.kagami.cli.mirrors.manage;
+
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.MirrorAction;
+import io.kagami.cli.mirrors.action.MirrorResult;
+import io.kagami.cli.mirrors.action.OperationView;
+import io.kagami.cli.mirrors.action.OperationWait;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
+import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CommandText;
+import org.apache.kafka.common.protocol.Errors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Parameters;
+
+/** {@code kagami mirrors wait}: follows an operation that another command has begun. */
+@Command(
+        name = "wait",
+        customSynopsis = "kagami mirrors wait NAME ID [OPTIONS]",
+        description = {"Wait for an operation and print its result.", "'kagami mirrors operations' lists the IDs."},
+        footer = {"  kagami mirrors wait prod 5f1c9a7e02b4d368"})
+public final class WaitAction extends MirrorAction {
+    @Parameters(index = "0", paramLabel = MIRROR_LABEL)
+    private String mirror;
+
+    @Parameters(index = "1", paramLabel = "ID")
+    private String id;
+
+    public WaitAction(Screen screen, Clusters clusters) {
+        super(screen, clusters);
+    }
+
+    @Override
+    protected int run() {
+        MirrorResult output = MirrorResult.ofTopics(this, mirror, false);
+        try (Wire wire = connect()) {
+            DescribeMirrorOperationsResponse response = wire.mirrors(
+                    PrivateApi.DESCRIBE_MIRROR_OPERATIONS,
+                    new DescribeMirrorOperationsRequest(mirror, id),
+                    DescribeMirrorOperationsResponse.class);
+            if (response.errorCode() != 0) {
+                throw output.refusal(response.errorCode(), response.errorMessage());
+            }
+            MirrorOperation found = response.operations().stream()
+                    .findAny()
+                    .orElseThrow(() -> output.refusal(
+                            Errors.RESOURCE_NOT_FOUND.code(),
+                            "there is no such operation; `"
+                                    + CommandText.of("kagami mirrors operations {mirror}", mirror)
+                                    + "` lists the recent ones"));
+            MirrorResponse result = found.result() != null
+                    ? found.result()
+                    : new OperationWait(
+                                    mirror, id, this::connect, new OperationView(screen, json, mirror, topic -> true))
+                            .attach(wire);
+            boolean plan = found.kind() == MirrorOperation.Kind.PUSH || found.kind() == MirrorOperation.Kind.HANDOVER;
+            return (plan ? output.asPlan() : output)
+                    .print(
+                            result,
+                            switch (found.kind()) {
+                                case START -> "Started";
+                                case STOP, DRAIN -> "Stopped";
+                                case RESTORE -> "Restored";
+                                case PUSH -> "Updated the push of";
+                                case HANDOVER -> "Handed over";
+                                case UNKNOWN -> "Changed";
+                            });
+        }
+    }
+}

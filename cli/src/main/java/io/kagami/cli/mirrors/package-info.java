@@ -1,0 +1,2 @@
+/** The command {@code kagami mirrors}, and the translation of its flag form. */
+package io.kagami.cli.mirrors;

@@ -1,0 +1,383 @@
+package io.kagami.cli.mirrors.report;
+
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.MirrorSummary;
+import io.kagami.cli.view.NoticeJson;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Table;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
+import io.kagami.protocol.MirrorMessages.MirrorListing;
+import io.kagami.protocol.MirrorMessages.MirrorLoss;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.CopyState;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.SyncNotes;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/** Mirrors as rows under the operator's columns, and as JSON. */
+public final class MirrorRows {
+
+    /** A source that is asked answers more often. */
+    private static final long OLD_MS = 5_000;
+
+    private static final int NAMES_MAX = 5;
+
+    /**
+     * One partition of one mirror topic.
+     *
+     * @param retryAttemptsMax of its mirror
+     */
+    public record Row(String mirror, String topic, MirrorPartitionDescription partition, int retryAttemptsMax) {}
+
+    private MirrorRows() {}
+
+    /**
+     * The same mirrors with only the wanted topics and partitions; a topic without any is left out.
+     *
+     * @param failedOnly only what is in the state FAILED
+     */
+    public static List<MirrorDescription> only(
+            List<MirrorDescription> mirrors, Predicate<String> wanted, boolean failedOnly) {
+        return mirrors.stream()
+                .map(mirror -> mirror.with(
+                                mirror.errorMessage(),
+                                select(mirror.topics(), wanted, failedOnly),
+                                mirror.syncs(),
+                                null)
+                        .withPushes(select(mirror.pushes(), wanted, failedOnly))
+                        .withForwards(mirror.forwards().stream()
+                                .filter(topic -> wanted.test(topic.topic()))
+                                .filter(topic -> !failedOnly || !topic.faults().isEmpty())
+                                .toList()))
+                .toList();
+    }
+
+    private static List<MirrorTopicDescription> select(
+            List<MirrorTopicDescription> topics, Predicate<String> wanted, boolean failedOnly) {
+        return topics.stream()
+                .filter(topic -> wanted.test(topic.topic()))
+                .map(topic -> failedOnly ? failedOf(topic) : topic)
+                .filter(topic -> !failedOnly || !topic.partitions().isEmpty())
+                .toList();
+    }
+
+    private static MirrorTopicDescription failedOf(MirrorTopicDescription topic) {
+        return new MirrorTopicDescription(
+                topic.topic(),
+                topic.topicId(),
+                topic.desiredState(),
+                topic.originPath(),
+                topic.partitions().stream()
+                        .filter(p -> CopyState.of(p) == CopyState.FAILED)
+                        .toList());
+    }
+
+    /** Rows in order of mirror, topic and partition. */
+    public static List<Row> rows(List<MirrorDescription> mirrors) {
+        List<Row> rows = new ArrayList<>();
+        for (MirrorDescription mirror : mirrors) {
+            for (MirrorTopicDescription topic : mirror.topics()) {
+                topic.partitions()
+                        .forEach(p -> rows.add(new Row(mirror.mirror(), topic.topic(), p, mirror.retryAttemptsMax())));
+            }
+        }
+        rows.sort(Comparator.comparing(Row::mirror).thenComparing(Row::topic).thenComparing(row -> row.partition()
+                .partition()));
+        return rows;
+    }
+
+    public static Table list(List<MirrorListing> mirrors) {
+        Table table = new Table("MIRROR", "TOPICS", "SOURCE-CLUSTER-ID", "SOURCE-BOOTSTRAP-SERVER");
+        for (MirrorListing mirror : mirrors) {
+            table.row(
+                    mirror.mirror(),
+                    mirror.topics(),
+                    orUnknown(mirror.sourceClusterId()),
+                    orUnknown(mirror.sourceBootstrapServers()));
+        }
+        return table;
+    }
+
+    public static Table describe(List<Row> rows) {
+        List<String> columns = new ArrayList<>(
+                List.of("MIRROR", "TOPIC", "PARTITION", "SOURCE-OFFSET", "DESTINATION-OFFSET", "LAG", "STATE"));
+        boolean anyLeftOut = rows.stream().anyMatch(row -> row.partition().leftOut() != null);
+        if (anyLeftOut) {
+            columns.add("LEFT-OUT");
+        }
+        Table table = new Table(columns.toArray(String[]::new));
+        for (Row row : rows) {
+            MirrorPartitionDescription p = row.partition();
+            List<Object> cells = new ArrayList<>(List.of(
+                    row.mirror(),
+                    row.topic(),
+                    p.partition(),
+                    Numbers.plain(p.sourceOffset()),
+                    Numbers.plain(p.destinationOffset()),
+                    CopyState.of(p) == CopyState.STOPPED && p.lag() < 0 ? "-" : Numbers.plain(p.lag()),
+                    p.state()));
+            if (anyLeftOut) {
+                cells.add(
+                        p.leftOut() == null
+                                ? "-"
+                                : p.leftOut().startOffset() + "-" + (p.leftOut().endOffset() - 1));
+            }
+            table.row(cells.toArray());
+        }
+        return table;
+    }
+
+    public static Table failed(List<Row> rows) {
+        Table table = new Table("MIRROR", "TOPIC", "PARTITION", "STATE", "RETRY", "ERROR");
+        for (Row row : rows) {
+            MirrorPartitionDescription p = row.partition();
+            table.row(
+                    row.mirror(),
+                    row.topic(),
+                    p.partition(),
+                    p.state(),
+                    retry(row),
+                    orUnknown(oneLine(p.errorMessage())));
+        }
+        return table;
+    }
+
+    public static List<Map<String, Object>> listJson(List<MirrorListing> mirrors) {
+        List<Map<String, Object>> list = new ArrayList<>();
+        for (MirrorListing mirror : mirrors) {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("mirror", mirror.mirror());
+            map.put("topics", mirror.topics());
+            map.put("sourceClusterId", mirror.sourceClusterId());
+            map.put("sourceBootstrapServer", mirror.sourceBootstrapServers());
+            if (mirror.sourceStatus() != null) {
+                map.put("sourceStatus", mirror.sourceStatus());
+                NoticeJson.putHealth(map, mirror.health());
+            }
+            list.add(map);
+        }
+        return list;
+    }
+
+    public static List<Map<String, Object>> describeJson(List<MirrorDescription> mirrors, List<Row> rows) {
+        List<Map<String, Object>> list = new ArrayList<>();
+        for (MirrorDescription mirror : mirrors) {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("mirror", mirror.mirror());
+            map.put("sourceClusterId", mirror.sourceClusterId());
+            map.put("sourceBootstrapServer", mirror.sourceBootstrapServers());
+            map.put("sourceStatus", mirror.sourceStatus());
+            NoticeJson.putHealth(map, mirror.health());
+            map.put(
+                    "partitions",
+                    rows.stream()
+                            .filter(row -> row.mirror().equals(mirror.mirror()))
+                            .map(MirrorRows::json)
+                            .toList());
+            map.put("pushes", new PushRows(List.of(mirror)).json());
+            map.put("forwards", new ForwardRows(List.of(mirror)).json());
+            map.put("syncs", mirror.syncs().stream().map(MirrorRows::json).toList());
+            Map<String, Object> losses = new LinkedHashMap<>();
+            mirror.losses().forEach(loss -> losses.put(loss.kind(), loss.entries()));
+            map.put("losses", losses);
+            list.add(map);
+        }
+        return list;
+    }
+
+    private static Map<String, Object> json(MirrorSync sync) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("sync", sync.name());
+        map.put("state", sync.state());
+        map.put("errorMessage", sync.errorMessage());
+        map.put("lastSuccessAgoMs", Json.known(sync.lastSuccessAgoMs()));
+        map.put("notes", sync.notes());
+        if (sync.details() != null) {
+            map.put("info", NoticeJson.of(sync.details().info()));
+            map.put("differences", NoticeJson.of(sync.details().differences()));
+            map.put("warnings", NoticeJson.of(sync.details().warnings()));
+        }
+        return map;
+    }
+
+    private static Map<String, Object> json(Row row) {
+        MirrorPartitionDescription p = row.partition();
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("mirror", row.mirror());
+        map.put("topic", row.topic());
+        map.put("partition", p.partition());
+        map.put("sourceOffset", Json.known(p.sourceOffset()));
+        map.put("destinationOffset", Json.known(p.destinationOffset()));
+        map.put("lag", Json.known(p.lag()));
+        map.put("state", p.state());
+        map.put("retryAttempt", p.retryAttempt());
+        map.put("errorMessage", p.errorMessage());
+        map.put("lagBytes", Json.known(p.lagBytes()));
+        map.put("lagMs", Json.known(p.lagMs()));
+        map.put("measuredAgoMs", Json.known(p.measuredAgoMs()));
+        map.put("sourceStartOffset", Json.known(p.sourceStartOffset()));
+        map.put("destinationStartOffset", Json.known(p.destinationStartOffset()));
+        map.put("mirroredBytes", Json.known(p.mirroredBytes()));
+        if (p.error() != null) {
+            map.put("error", NoticeJson.of(p.error()));
+        }
+        if (!p.notes().isEmpty()) {
+            map.put("notes", NoticeJson.of(p.notes()));
+        }
+        if (p.leftOut() != null) {
+            map.put("leftOut", json(p.leftOut()));
+        }
+        return map;
+    }
+
+    private static Map<String, Object> json(MirrorLeftOut leftOut) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("startPosition", leftOut.startPosition());
+        map.put("startOffset", leftOut.startOffset());
+        map.put("endOffset", leftOut.endOffset());
+        map.put("compacted", leftOut.compacted());
+        return map;
+    }
+
+    private static String retry(Row row) {
+        int attempt = row.partition().retryAttempt();
+        return attempt < 0 ? "NonRetryable" : attempt + "/" + row.retryAttemptsMax();
+    }
+
+    /** The progress of each drain that is under way. */
+    static List<String> drains(MirrorDescription mirror) {
+        return mirror.syncs().stream()
+                .filter(sync -> sync.name().equals(MirrorSync.DRAIN))
+                .flatMap(sync -> sync.notes().stream())
+                .map(note -> "Draining: " + note)
+                .toList();
+    }
+
+    /** What an operator should know beside the table, a line each. */
+    public static List<String> remarks(MirrorDescription mirror) {
+        List<String> remarks = new ArrayList<>();
+        status(mirror).ifPresent(remarks::add);
+        oldEnds(mirror).ifPresent(remarks::add);
+        remarks.addAll(leftOut(mirror));
+        remarks.addAll(drains(mirror));
+        remarks.addAll(new PushRows(List.of(mirror)).remarks());
+        for (MirrorSync sync : mirror.syncs()) {
+            if (sync.name().equals(MirrorSync.HUNG_DISKS)) {
+                remarks.add(sync.errorMessage());
+            } else if (sync.errorMessage() != null) {
+                boolean unreachable =
+                        mirror.health() != null && mirror.health().source().is(StatusCode.SOURCE_UNREACHABLE);
+                remarks.add("sync of " + sync.name() + ": "
+                        + (unreachable ? "waiting for the source" : oneLine(sync.errorMessage())));
+            }
+            notable(sync, mirror.health())
+                    .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));
+        }
+        long losses =
+                mirror.losses().stream().mapToLong(MirrorLoss::unacknowledged).sum();
+        if (losses > 0) {
+            String kinds = mirror.losses().stream()
+                    .filter(loss -> loss.unacknowledged() > 0)
+                    .map(loss -> loss.unacknowledged() + " " + loss.kind())
+                    .collect(Collectors.joining(", "));
+            remarks.add("the loss ledger has entries (" + kinds + "); run "
+                    + CommandText.of("kagami ledger --mirror {mirror}", mirror.mirror()));
+        }
+        return remarks;
+    }
+
+    /** After a failover of all topics, the connection to the source is no concern. */
+    public static Optional<String> status(MirrorDescription mirror) {
+        return mirror.health() != null && new MirrorSummary(mirror).hasFailedOver()
+                ? mirror.health().remarks().reduce((first, second) -> first + "; " + second)
+                : status(mirror.sourceStatus(), mirror.health());
+    }
+
+    /** Empty if all is well. A broker of an earlier release sends only the text, which is then always shown. */
+    public static Optional<String> status(String text, MirrorHealth health) {
+        return health != null && health.isHealthy() ? Optional.empty() : Optional.ofNullable(text);
+    }
+
+    /** The differences and warnings that the mirror's status does not name already; all notes if they have no codes. */
+    private static List<String> notable(MirrorSync sync, MirrorHealth health) {
+        if (sync.details() == null) {
+            return sync.name().equals(MirrorSync.DRAIN) ? List.of() : sync.notes();
+        }
+        List<Notice> differences = new ArrayList<>(sync.details().differences());
+        differences.removeAll(health.held());
+        return new SyncNotes(List.of(), differences, sync.details().warnings()).texts();
+    }
+
+    /** A line for each start position that has left out records, and a warning for compacted topics. */
+    private static List<String> leftOut(MirrorDescription mirror) {
+        Map<String, LongSummaryStatistics> offsets = new TreeMap<>();
+        SortedSet<String> compacted = new TreeSet<>();
+        for (MirrorTopicDescription topic : mirror.topics()) {
+            for (MirrorPartitionDescription partition : topic.partitions()) {
+                MirrorLeftOut range = partition.leftOut();
+                if (range != null) {
+                    offsets.computeIfAbsent(range.startPosition(), position -> new LongSummaryStatistics())
+                            .accept(range.endOffset() - range.startOffset());
+                    if (range.compacted()) {
+                        compacted.add(topic.topic());
+                    }
+                }
+            }
+        }
+        List<String> lines = new ArrayList<>();
+        offsets.forEach((position, ranges) -> lines.add("the start position " + position + " left out "
+                + Numbers.of(ranges.getSum(), "offset") + " in " + Numbers.of(ranges.getCount(), "partition")
+                + ", including the earlier records of any transaction that spans it; LAG does not count them"));
+        if (!compacted.isEmpty()) {
+            lines.add("keys that were last written before the start position are missing from "
+                    + Numbers.of(compacted.size(), "compacted topic") + ": "
+                    + compacted.stream().limit(NAMES_MAX).collect(Collectors.joining(", "))
+                    + (compacted.size() > NAMES_MAX ? ", ..." : "")
+                    + "; kagami mirrors recover with --recopy copies a topic whole");
+        }
+        return lines;
+    }
+
+    /** Of partitions whose lag is not known the source's end is one of the past, which the table does not show. */
+    private static Optional<String> oldEnds(MirrorDescription mirror) {
+        List<MirrorPartitionDescription> unknown = mirror.topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .filter(partition -> partition.lag() < 0 && CopyState.of(partition) != CopyState.STOPPED)
+                .toList();
+        LongSummaryStatistics agesMs = unknown.stream()
+                .filter(partition -> partition.sourceOffset() >= 0)
+                .mapToLong(MirrorPartitionDescription::measuredAgoMs)
+                .filter(ageMs -> ageMs >= OLD_MS)
+                .summaryStatistics();
+        return agesMs.getCount() == 0
+                ? Optional.empty()
+                : Optional.of("the lag of " + Numbers.of(unknown.size(), "partition")
+                        + " is unknown: SOURCE-OFFSET was last measured up to "
+                        + Numbers.seconds(agesMs.getMax()) + " ago");
+    }
+
+    private static String oneLine(String text) {
+        return text == null ? null : text.replaceAll("\\s*\\R\\s*", " ");
+    }
+
+    private static String orUnknown(String text) {
+        return text == null || text.isEmpty() ? Numbers.UNKNOWN : text;
+    }
+}

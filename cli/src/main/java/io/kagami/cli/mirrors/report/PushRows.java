@@ -1,0 +1,128 @@
+package io.kagami.cli.mirrors.report;
+
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.NoticeJson;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.PlanLines;
+import io.kagami.cli.view.Table;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.CopyState;
+import io.kagami.protocol.status.Notice;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** The pushed partitions of mirrors, as tables and as JSON. */
+public final class PushRows {
+    private static final int COMMANDS_MAX = 5;
+
+    private record Row(String mirror, MirrorTopicDescription topic, MirrorPartitionDescription partition) {}
+
+    private final List<Row> rows;
+
+    public PushRows(List<MirrorDescription> mirrors) {
+        this.rows = mirrors.stream()
+                .flatMap(mirror -> mirror.pushes().stream().flatMap(topic -> topic.partitions().stream()
+                        .map(partition -> new Row(mirror.mirror(), topic, partition))))
+                .sorted(Comparator.comparing(Row::mirror)
+                        .thenComparing(row -> row.topic().topic())
+                        .thenComparingInt(row -> row.partition().partition()))
+                .toList();
+    }
+
+    public boolean isEmpty() {
+        return rows.isEmpty();
+    }
+
+    private Stream<Row> failed() {
+        return rows.stream().filter(row -> CopyState.of(row.partition()) == CopyState.FAILED);
+    }
+
+    public Table offsets() {
+        Table table =
+                new Table("MIRROR", "PUSHED-TOPIC", "PARTITION", "HIGH-WATERMARK", "TARGET-OFFSET", "LAG", "STATE");
+        for (Row row : rows) {
+            MirrorPartitionDescription p = row.partition();
+            table.row(
+                    row.mirror(),
+                    row.topic().topic(),
+                    p.partition(),
+                    Numbers.plain(p.destinationOffset()),
+                    Numbers.plain(p.sourceOffset()),
+                    Numbers.plain(p.lag()),
+                    CopyState.shownName(row.topic(), p));
+        }
+        return table;
+    }
+
+    public Table failures() {
+        Table table = new Table("MIRROR", "PUSHED-TOPIC", "PARTITION", "STATE", "ERROR");
+        failed().forEach(row -> {
+            MirrorPartitionDescription p = row.partition();
+            table.row(
+                    row.mirror(),
+                    row.topic().topic(),
+                    p.partition(),
+                    p.state(),
+                    p.error() == null ? Numbers.UNKNOWN : p.error().text());
+        });
+        return table;
+    }
+
+    /** What delays the partitions, and the commands that continue the failed ones. */
+    List<String> remarks() {
+        List<String> remarks = new ArrayList<>(PlanLines.of(
+                rows.stream()
+                        .map(row -> new TopicResult(
+                                row.topic().topic() + "-" + row.partition().partition(),
+                                (short) 0,
+                                null,
+                                row.partition().notes()))
+                        .toList(),
+                "push of "));
+        failed().flatMap(row -> Optional.ofNullable(row.partition().error())
+                        .flatMap(Notice::remedy)
+                        .map(remedy -> remedy.command(row.mirror(), row.topic().topic()))
+                        .stream())
+                .filter(command -> !command.isEmpty())
+                .distinct()
+                .limit(COMMANDS_MAX)
+                .forEach(command -> remarks.add("after fixing the cause, run: " + command));
+        return remarks;
+    }
+
+    List<Map<String, Object>> json() {
+        return rows.stream().map(PushRows::json).toList();
+    }
+
+    private static Map<String, Object> json(Row row) {
+        MirrorPartitionDescription p = row.partition();
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("mirror", row.mirror());
+        map.put("topic", row.topic().topic());
+        map.put("partition", p.partition());
+        map.put("state", p.state());
+        map.put("topicState", row.topic().desiredState());
+        map.put("highWatermark", Json.known(p.destinationOffset()));
+        map.put("targetOffset", Json.known(p.sourceOffset()));
+        map.put("lag", Json.known(p.lag()));
+        map.put("lagBytes", Json.known(p.lagBytes()));
+        map.put("lagMs", Json.known(p.lagMs()));
+        map.put("pushedBytes", Json.known(p.mirroredBytes()));
+        map.put("errorMessage", p.errorMessage());
+        if (p.error() != null) {
+            map.put("error", NoticeJson.of(p.error()));
+        }
+        if (!p.notes().isEmpty()) {
+            map.put("notes", NoticeJson.of(p.notes()));
+        }
+        return map;
+    }
+}

@@ -1,0 +1,46 @@
+package io.kagami.cli.mirrors.role;
+
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.OperationAction;
+import io.kagami.cli.view.Screen;
+import io.kagami.protocol.PrivateApi;
+import java.util.List;
+import java.util.Optional;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/** {@code kagami mirrors failover}: an unplanned failover. */
+@Command(
+        name = "failover",
+        customSynopsis = "kagami mirrors failover NAME --topics TOPICS [OPTIONS]",
+        description = {
+            "Stop mirroring now and make the topics writable.",
+            "Works while the source is down. Records that are not mirrored yet are lost, so use 'kagami mirrors drain' if the source is up."
+        },
+        footer = {
+            "  kagami mirrors failover prod --topics all",
+            "  kagami mirrors failover prod --topics orders --dry-run"
+        })
+public final class FailoverAction extends OperationAction {
+    @Option(
+            names = "--force",
+            description =
+                    "Also fail over topics that have not been checked against the source for divergence, and give up damaged offsets that block the failover.")
+    private boolean force;
+
+    public FailoverAction(Screen screen, Clusters clusters) {
+        super(screen, clusters, PrivateApi.STOP_MIRROR_TOPICS, "Stopped");
+    }
+
+    @Override
+    protected List<String> options() {
+        return force ? List.of("force") : List.of();
+    }
+
+    @Override
+    protected Optional<String> consequence() {
+        return Optional.of(
+                "Mirroring stops and the topics become writable. Records that are not mirrored yet will be missing on the destination. "
+                        + "If a topic is forwarded, its producers on Kagami keep running, and their records no longer reach the source.");
+    }
+}

@@ -1,0 +1,95 @@
+package io.kagami.cli.mirrors.role;
+
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Confirmation;
+import io.kagami.cli.mirrors.action.TopicsAction;
+import io.kagami.cli.mirrors.action.TruncationOptions;
+import io.kagami.cli.mirrors.report.MirrorRows;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.TopicNotes;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.PrivateApi;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** {@code kagami mirrors recover}: retries partitions, with what the operator allows. */
+@Command(
+        name = "recover",
+        customSynopsis = "kagami mirrors recover NAME --topics TOPICS [OPTIONS]",
+        description = {
+            "Retry FAILED partitions, mirrored or pushed.",
+            "'kagami mirrors describe --failed' shows why they failed."
+        },
+        footer = {
+            "  kagami mirrors recover prod --topics 'orders.*'",
+            "  kagami mirrors recover prod --topics orders --truncate-local"
+        })
+public final class RecoverAction extends TopicsAction {
+    @Mixin
+    private TruncationOptions truncation;
+
+    @Option(
+            names = "--accept-config",
+            description = "Apply the source's pending changes to retention or cleanup.policy. May delete data.")
+    private boolean acceptConfig;
+
+    @Mixin
+    private Confirmation confirmation;
+
+    public RecoverAction(Screen screen, Clusters clusters) {
+        super(screen, clusters, PrivateApi.RECOVER_MIRROR_TOPICS, "Recovering");
+    }
+
+    @Override
+    protected List<String> options() {
+        List<String> options = truncation.options();
+        if (acceptConfig) {
+            options.add("accept-config");
+        }
+        return options;
+    }
+
+    @Override
+    protected int run() {
+        selection.requireTopics();
+        if (!options().isEmpty() && confirmation.isNeeded(this)) {
+            Predicate<String> selected = selection.filter();
+            Confirmation.preview(this, Confirmation.PREVIEW_TIME, wire -> wire.describeMirrors(List.of(mirror)))
+                    .ifPresent(mirrors -> printPreview(
+                            MirrorRows.only(mirrors, selected, false).get(0)));
+            String effects = options().stream()
+                    .map(option ->
+                            "--" + option + ": " + spec.findOption(option).description()[0])
+                    .collect(Collectors.joining(" "));
+            Confirmation.ask(screen, effects, "Proceed with the recovery?");
+        }
+        return super.run();
+    }
+
+    /** The request has no dry run, so this shows the failures and the held configs that the options apply to. */
+    private void printPreview(MirrorDescription described) {
+        TopicNotes notes = new TopicNotes();
+        for (MirrorRows.Row row : MirrorRows.rows(List.of(described))) {
+            MirrorPartitionDescription partition = row.partition();
+            notes.add(
+                    row.topic() + "-" + partition.partition(),
+                    partition.state()
+                            + (partition.error() == null
+                                    ? ""
+                                    : ": " + partition.error().cause()));
+        }
+        List<String> lines = new ArrayList<>(List.of(
+                "Preview for " + Numbers.of(described.topics().size(), "topic") + " in mirror " + mirror + ":"));
+        lines.addAll(notes.lines("  "));
+        MirrorRows.status(described.sourceStatus(), described.health())
+                .ifPresent(status -> lines.add("Source: " + status));
+        lines.forEach(line -> screen.fit(line).forEach(screen.terminal().out()::println));
+    }
+}

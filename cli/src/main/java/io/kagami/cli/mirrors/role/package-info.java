@@ -1,0 +1,2 @@
+/** The subcommands that change the role of topics. */
+package io.kagami.cli.mirrors.role;

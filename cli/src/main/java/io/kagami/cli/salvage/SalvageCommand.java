@@ -1,0 +1,229 @@
+package io.kagami.cli.salvage;
+
+import io.kagami.cli.Shell;
+import io.kagami.cli.file.FileReason;
+import io.kagami.cli.view.Json;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.records.MalformedRecords;
+import io.kagami.protocol.records.RecordView;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** {@code kagami salvage}: looks into the files with batches that were copied before they were cut from a log. Reads files alone. */
+@Command(
+        name = "salvage",
+        mixinStandardHelpOptions = true,
+        description = "List, read and restore backups of truncated records.",
+        footer = {
+            "  kagami salvage list --dir data",
+            "  kagami salvage produce data/salvage/orders-0/FILE --topic recovered --yes"
+        })
+public final class SalvageCommand {
+    private static final int INFLATED_BYTES_MAX = 256 << 20;
+
+    private final Screen screen;
+
+    public SalvageCommand(Screen screen) {
+        this.screen = screen;
+    }
+
+    @Command(
+            name = "list",
+            mixinStandardHelpOptions = true,
+            description = "List backups of truncated records. Exits 1 if one is corrupt.",
+            footer = {"  kagami salvage list --dir data"})
+    int list(
+            @Option(
+                            names = "--dir",
+                            required = true,
+                            paramLabel = "DIR",
+                            description = "The broker's log directory, or its salvage subdirectory.")
+                    Path dir,
+            @Option(names = "--json", description = "Print JSON.") boolean json) {
+        Path salvage = Files.isDirectory(dir.resolve("salvage")) ? dir.resolve("salvage") : dir;
+        List<Summary> summaries = files(salvage).stream().map(this::summarize).toList();
+        if (json) {
+            screen.out()
+                    .println(Json.write(summaries.stream().map(Summary::json).toList()));
+        } else if (summaries.isEmpty()) {
+            screen.err().println("No backups of truncated records in " + salvage + ".");
+        } else {
+            Table table = new Table("TOPIC", "PARTITION", "FIRST", "LAST", "BATCHES", "BYTES", "WHOLE", "FILE");
+            summaries.forEach(summary -> summary.addTo(table));
+            table.lines().forEach(screen.out()::println);
+        }
+        return summaries.stream().allMatch(Summary::whole) ? Shell.DONE : Shell.FAILED;
+    }
+
+    /** The readable part of one file. An unknown partition or offset is -1. */
+    private record Summary(
+            String topic,
+            int partition,
+            long firstOffset,
+            long lastOffset,
+            long batches,
+            long bytes,
+            boolean whole,
+            Path file) {
+        void addTo(Table table) {
+            table.row(
+                    topic,
+                    partition < 0 ? "?" : partition,
+                    firstOffset < 0 ? "-" : firstOffset,
+                    lastOffset < 0 ? "-" : lastOffset,
+                    batches,
+                    bytes,
+                    whole ? "yes" : "NO",
+                    file);
+        }
+
+        Map<String, Object> json() {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("topic", topic);
+            map.put("partition", Json.known(partition));
+            map.put("firstOffset", Json.known(firstOffset));
+            map.put("lastOffset", Json.known(lastOffset));
+            map.put("batches", batches);
+            map.put("bytes", bytes);
+            map.put("whole", whole);
+            map.put("file", file);
+            return map;
+        }
+    }
+
+    private static List<Path> files(Path salvage) {
+        try (Stream<Path> found = Files.walk(salvage, 2)) {
+            return found.filter(file -> file.toString().endsWith(".batches"))
+                    .sorted()
+                    .toList();
+        } catch (IOException e) {
+            throw new Refused("Cannot list " + salvage + ": " + FileReason.of(e), e);
+        }
+    }
+
+    private Summary summarize(Path file) {
+        long[] seen = {-1, -1, 0, 0};
+        String damage = null;
+        try {
+            SalvagedBatches.read(file, batch -> {
+                seen[0] = seen[2] == 0 ? batch.baseOffset() : seen[0];
+                seen[1] = batch.lastOffset();
+                seen[2]++;
+                seen[3] += batch.sizeInBytes();
+            });
+        } catch (Refused e) {
+            damage = e.getMessage();
+        }
+        String log = String.valueOf(file.toAbsolutePath().getParent().getFileName());
+        int dash = log.matches(".*-\\d{1,9}") ? log.lastIndexOf('-') : -1;
+        if (damage != null) {
+            screen.err().println("kagami: " + damage);
+        }
+        return new Summary(
+                dash < 0 ? log : log.substring(0, dash),
+                dash < 0 ? -1 : Integer.parseInt(log.substring(dash + 1)),
+                seen[0],
+                seen[1],
+                seen[2],
+                seen[3],
+                damage == null,
+                file);
+    }
+
+    @Command(
+            name = "read",
+            mixinStandardHelpOptions = true,
+            description = "Print the records of a backup file, except control records.",
+            footer = {"  kagami salvage read data/salvage/orders-0/FILE --json"})
+    int read(
+            @Parameters(paramLabel = "FILE", description = "A backup file shown by 'kagami salvage list'.") Path file,
+            @Option(names = "--base64", description = "Print keys, values and header values in base64.") boolean base64,
+            @Option(names = "--json", description = "Print one JSON object per record.") boolean json) {
+        SalvagedBatches.read(file, batch -> {
+            if (!batch.control()) {
+                try {
+                    batch.forEach(INFLATED_BYTES_MAX, each -> print(each, base64, json));
+                } catch (MalformedRecords e) {
+                    throw new Refused(file + " is corrupt: " + e.getMessage(), e);
+                }
+            }
+        });
+        return Shell.DONE;
+    }
+
+    private void print(RecordView each, boolean base64, boolean json) {
+        Map<String, Object> shown = new LinkedHashMap<>();
+        shown.put("offset", each.offset());
+        shown.put("timestamp", each.timestamp());
+        shown.put("key", text(each.key(), base64));
+        shown.put("value", text(each.value(), base64));
+        List<Object> headers = new ArrayList<>();
+        each.headers().forEach(header -> {
+            Map<String, Object> one = new LinkedHashMap<>();
+            one.put("key", header.key());
+            one.put("value", text(header.value(), base64));
+            headers.add(one);
+        });
+        shown.put("headers", headers);
+        if (json) {
+            screen.out().println(Json.write(shown));
+            return;
+        }
+        StringBuilder line = new StringBuilder()
+                .append(each.offset())
+                .append('\t')
+                .append(each.timestamp())
+                .append('\t')
+                .append(field(shown.get("key")))
+                .append('\t')
+                .append(field(shown.get("value")));
+        each.headers().forEach(header -> line.append('\t')
+                .append(escaped(header.key()))
+                .append('=')
+                .append(field(text(header.value(), base64))));
+        screen.out().println(line);
+    }
+
+    private static String field(Object text) {
+        return text == null ? "null" : escaped(text.toString());
+    }
+
+    /** Null for null. */
+    private static String text(ByteBuffer bytes, boolean base64) {
+        if (bytes == null) {
+            return null;
+        }
+        byte[] copy = new byte[bytes.remaining()];
+        bytes.duplicate().get(copy);
+        return base64 ? Base64.getEncoder().encodeToString(copy) : new String(copy, StandardCharsets.UTF_8);
+    }
+
+    /** Control characters must not reach a terminal, nor tabs and line ends be taken for those between fields and records. */
+    private static String escaped(String text) {
+        StringBuilder out = new StringBuilder();
+        text.chars().forEach(c -> {
+            if (c == '\\') {
+                out.append("\\\\");
+            } else if (Character.isISOControl(c)) {
+                out.append(String.format("\\u%04x", c));
+            } else {
+                out.append((char) c);
+            }
+        });
+        return out.toString();
+    }
+}

@@ -1,0 +1,161 @@
+package io.kagami.cli.salvage;
+
+import io.kagami.cli.wire.Refused;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.MalformedRecords;
+import io.kagami.protocol.records.RecordView;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * The records of a file of raw batches that a reader of committed records would have seen: without control records, without those of
+ * aborted transactions, and without those of transactions that have no end in the file. The file is read whole before the first is shown.
+ */
+final class SalvagedRecords {
+    private static final int INFLATED_BYTES_MAX = 256 << 20;
+
+    /** What of one producer does not count. */
+    private record Hidden(long from, long to) {}
+
+    /** A transaction on the way through the file. */
+    private static final class Open {
+        private final long from;
+        private long records;
+
+        Open(long from) {
+            this.from = from;
+        }
+    }
+
+    private final Path file;
+    private final Map<Long, List<Hidden>> hidden = new HashMap<>();
+    private long count;
+    private long controls;
+    private long aborted;
+    private long unfinished;
+    private long firstOffset = -1;
+    private long lastOffset = -1;
+    private long firstMs = Long.MAX_VALUE;
+    private long lastMs = -1;
+
+    private SalvagedRecords(Path file) {
+        this.file = file;
+    }
+
+    /** @throws Refused when the file cannot be read, or is torn or damaged */
+    static SalvagedRecords of(Path file) {
+        SalvagedRecords records = new SalvagedRecords(file);
+        records.learn();
+        return records;
+    }
+
+    private void learn() {
+        Map<Long, Open> open = new HashMap<>();
+        SalvagedBatches.read(file, batch -> {
+            if (batch.control()) {
+                end(batch, open);
+                return;
+            }
+            long[] here = new long[1];
+            read(batch, record -> {
+                here[0]++;
+                firstMs = Math.min(firstMs, record.timestamp());
+                lastMs = Math.max(lastMs, record.timestamp());
+            });
+            firstOffset = firstOffset < 0 ? batch.baseOffset() : firstOffset;
+            lastOffset = batch.lastOffset();
+            count += here[0];
+            if (batch.transactional()) {
+                open.computeIfAbsent(batch.producerId(), id -> new Open(batch.baseOffset())).records += here[0];
+            }
+        });
+        open.forEach((producer, transaction) -> {
+            unfinished += transaction.records;
+            hide(producer, new Hidden(transaction.from, Long.MAX_VALUE));
+        });
+        count -= aborted + unfinished;
+    }
+
+    private void end(BatchView batch, Map<Long, Open> open) {
+        read(batch, marker -> {
+            controls++;
+            Open ended = open.remove(batch.producerId());
+            if (ended != null && marker.controlType() != RecordView.COMMIT) {
+                aborted += ended.records;
+                hide(batch.producerId(), new Hidden(ended.from, marker.offset()));
+            }
+        });
+    }
+
+    private void hide(long producer, Hidden range) {
+        hidden.computeIfAbsent(producer, id -> new ArrayList<>()).add(range);
+    }
+
+    private void read(BatchView batch, Consumer<RecordView> consumer) {
+        try {
+            batch.forEach(INFLATED_BYTES_MAX, consumer);
+        } catch (MalformedRecords e) {
+            throw new Refused(file + " is corrupt: " + e.getMessage(), e);
+        }
+    }
+
+    /** In order, with the batch that each is in. */
+    void forEach(BiConsumer<BatchView, RecordView> consumer) {
+        SalvagedBatches.read(file, batch -> {
+            boolean counts = !batch.control()
+                    && (!batch.transactional()
+                            || hidden.getOrDefault(batch.producerId(), List.of()).stream()
+                                    .noneMatch(range ->
+                                            range.from() <= batch.baseOffset() && batch.baseOffset() < range.to()));
+            if (counts) {
+                read(batch, record -> consumer.accept(batch, record));
+            }
+        });
+    }
+
+    Path file() {
+        return file;
+    }
+
+    /** Records that {@link #forEach} shows. */
+    long count() {
+        return count;
+    }
+
+    long controls() {
+        return controls;
+    }
+
+    /** Records of aborted transactions. */
+    long aborted() {
+        return aborted;
+    }
+
+    /** Records of transactions without an end in the file. */
+    long unfinished() {
+        return unfinished;
+    }
+
+    /** -1 when there is no record at all. */
+    long firstOffset() {
+        return firstOffset;
+    }
+
+    long lastOffset() {
+        return lastOffset;
+    }
+
+    /** Smallest timestamp, ms; meaningless without records. */
+    long firstMs() {
+        return firstMs;
+    }
+
+    long lastMs() {
+        return lastMs;
+    }
+}

@@ -1,0 +1,367 @@
+package io.kagami.mirror.coordinator.inspect;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.Windows;
+import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.coordinator.push.Pushes;
+import io.kagami.mirror.coordinator.start.Discovery;
+import io.kagami.mirror.coordinator.stop.Defects;
+import io.kagami.mirror.coordinator.stop.PendingStop;
+import io.kagami.mirror.coordinator.stop.Receipts;
+import io.kagami.mirror.coordinator.stop.SourceGrowth;
+import io.kagami.mirror.coordinator.stop.StoppedTopics;
+import io.kagami.mirror.coordinator.stop.Upstream;
+import io.kagami.mirror.core.FailoverLag;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.ports.LossLedger.Wait;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.Findings;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/** One check of whether a mirror is ready for a failover. An error is a reason why it is not. Used on the mirror's loop only. */
+public final class ReadinessCheck {
+    private static final long POLL_MARGIN_MS = 1_000;
+    private static final long SOURCE_TIMEOUT_MS = 10_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final Syncs syncs;
+    private final Discovery discovery;
+    private final Receipts receipts;
+    private final CompletableFuture<CheckClusterMirrorResponse> response;
+    private final TopicSelector selected;
+    private final TopicRequest request;
+    private final long maxLagMs;
+    private final List<MirrorFinding> findings = new ArrayList<>();
+    private TopicSelection selection;
+    private List<LocalTopic> active;
+    private Set<String> sourceTopics = Set.of();
+    private Notice sourceProblem = StatusCode.SOURCE_TIMED_OUT.of(SOURCE_TIMEOUT_MS / 1000);
+    private Upstream upstream = Upstream.NONE;
+    private Map<String, SourceGrowth.Growth> growths = Map.of();
+    private boolean sourceRead;
+    private Defects defects = Defects.NONE;
+
+    /** @throws Refused if a pattern is invalid */
+    public ReadinessCheck(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Syncs syncs,
+            Discovery discovery,
+            Receipts receipts,
+            TopicRequest request,
+            long maxLagMs,
+            CompletableFuture<CheckClusterMirrorResponse> response) {
+        this.leaders = leaders;
+        this.discovery = discovery;
+        this.receipts = receipts;
+        this.response = response;
+        this.selected = TopicSelection.selector(request.topics(), request.exclude());
+        this.mirror = mirror;
+        this.source = source;
+        this.syncs = syncs;
+        this.request = request;
+        this.maxLagMs = maxLagMs;
+        select();
+    }
+
+    private void select() {
+        selection = TopicSelection.withPushes(mirror, request.topics(), request.exclude());
+        active = selection.topics().stream()
+                .filter(topic -> !topic.role().isStopped())
+                .toList();
+    }
+
+    /** The source's topics are read again, because a new topic or partition would be lost whole. */
+    public void begin() {
+        mirror.executor().after(SOURCE_TIMEOUT_MS, this::readDestination);
+        Consumer<Throwable> failed = failure -> {
+            sourceProblem = StatusCode.TOPICS_UNREADABLE.of(Texts.reason(failure));
+            readDestination();
+        };
+        if (mirror.config().discovery() == null) {
+            source.metadata(
+                    Stream.concat(active.stream(), stopped().stream())
+                            .map(LocalTopic::name)
+                            .toList(),
+                    this::onTopics,
+                    failed);
+        } else {
+            source.allTopics(
+                    Stream.concat(names().stream(), mirror.config().includedNames().stream())
+                            .toList(),
+                    this::onTopics,
+                    failed);
+        }
+    }
+
+    private List<String> names() {
+        return active.stream().map(LocalTopic::name).toList();
+    }
+
+    private List<LocalTopic> stopped() {
+        return selection.leftStopped(mirror, source);
+    }
+
+    private void onTopics(ClusterMetadata metadata) {
+        sourceTopics = SourceCluster.userTopics(metadata);
+        Upstream.read(mirror, source, described -> {
+            upstream = described;
+            sourceProblem = null;
+            List<Consumer<Runnable>> steps = List.of(this::readGrowth, this::awaitFirstOffsets, this::countLosses);
+            Windows.run(steps, steps.size(), Consumer::accept, this::readDestination);
+        });
+    }
+
+    private void readGrowth(Runnable then) {
+        Map<LocalTopic, Receipt> stops = new LinkedHashMap<>();
+        stopped().stream()
+                .filter(topic -> !mirror.hasPushed(topic.name()))
+                .forEach(topic -> stops.computeIfAbsent(topic, receipts::of));
+        SourceGrowth.read(source, stops, found -> {
+            growths = found;
+            then.run();
+        });
+    }
+
+    /** The first round after a start or a change of coordinator is due within seconds, so it is brought forward. */
+    private void awaitFirstOffsets(Runnable then) {
+        if (withoutOffsets().isEmpty()) {
+            then.run();
+        } else {
+            syncs.afterGroupRound(then);
+        }
+    }
+
+    private List<String> withoutOffsets() {
+        return active.stream()
+                .filter(topic -> topic.role().isFetched())
+                .map(LocalTopic::name)
+                .filter(syncs::awaitsOffsets)
+                .toList();
+    }
+
+    private void countLosses(Runnable then) {
+        mirror.whenDone(mirror.ledger().refreshCount(mirror.name()), counted -> then.run(), failure -> {
+            add(Severity.WARNING, FindingKind.LEDGER, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+            then.run();
+        });
+    }
+
+    private void readDestination() {
+        if (sourceRead) {
+            return;
+        }
+        sourceRead = true;
+        select(); // Discovery may have started a topic in the meantime.
+        if (sourceProblem != null) {
+            add(Severity.ERROR, FindingKind.SOURCE, sourceProblem);
+        }
+        discovery
+                .unmirrored(selected, sourceTopics)
+                .forEach((topic, reason) -> findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic, reason)));
+        readDefects(() -> syncs.compareGroups(
+                () -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses)))));
+    }
+
+    /** An unreadable ledger may hide a finding. */
+    private void readDefects(Runnable then) {
+        mirror.whenDone(
+                Defects.read(mirror, active, Wait.BRIEFLY),
+                found -> {
+                    defects = found;
+                    then.run();
+                },
+                failure -> {
+                    add(Severity.ERROR, FindingKind.RECORDS, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                    then.run();
+                });
+    }
+
+    /** A failover loses nothing more of a topic that the source has deleted, but all of one that it has created again. */
+    private void checkIdentities(StatusSnapshot statuses) {
+        Stream.concat(active.stream(), stopped().stream().filter(topic -> !mirror.hasPushed(topic.name())))
+                .filter(topic -> sourceTopics.contains(topic.name()) && !source.same(SourceKey.of(topic, 0)))
+                .forEach(topic -> findings.add(FindingKind.NOT_MIRRORED.of(
+                        Severity.ERROR,
+                        topic.name(),
+                        StatusCode.TOPIC_RECREATED.of(source.topicId(topic.name()), topic.sourceTopicId()))));
+        Findings deleted = new Findings();
+        List<LocalTopic> remaining = new ArrayList<>();
+        for (LocalTopic topic : active) {
+            boolean exists = sourceTopics.contains(topic.name());
+
+            boolean canFailOver = PendingStop.forceReason(mirror, topic, statuses) == null
+                    && statuses.of(topic.name()).stream()
+                            .allMatch(part -> part.log().isPresent());
+            if (!exists && canFailOver && statuses.isDeletedOnSource(topic.name())) {
+                deleted.add(StatusCode.TOPIC_DELETED.of(), topic.name());
+            } else {
+                remaining.add(topic);
+            }
+        }
+        findings.addAll(deleted.as(Severity.WARNING, FindingKind.DELETED));
+        active = remaining;
+    }
+
+    private CheckClusterMirrorResponse result(StatusSnapshot statuses) {
+        checkIdentities(statuses);
+        selection
+                .refused()
+                .forEach(result -> findings.add(Findings.refused(Severity.ERROR, FindingKind.NO_MATCH, result)));
+        if (active.isEmpty() && selection.refused().isEmpty()) {
+            add(Severity.ERROR, FindingKind.NO_MATCH, StatusCode.NO_ACTIVE_TOPIC.of());
+        }
+        Pushes.failure(selection.pushed()).ifPresent(cause -> add(Severity.ERROR, FindingKind.PUSH, cause));
+        if (!selection.pushed().isEmpty()) {
+            add(
+                    Severity.WARNING,
+                    FindingKind.PUSH,
+                    StatusCode.TOPIC_PUSHED
+                            .of(mirror.name())
+                            .with(Notice.SUBJECTS, Texts.named(selection.pushed(), PushedTopic::name)));
+        }
+        findings.addAll(StoppedTopics.findings(stopped(), receipts, growths));
+        statuses.notes().forEach(note -> add(Severity.WARNING, FindingKind.SOURCE, note));
+        long lagMs = checkPartitions(statuses);
+        Upstream.Verdict chain = upstream.judge(Set.copyOf(names()), Math.max(0, maxLagMs - Math.max(0, lagMs)));
+        findings.addAll(chain.findings());
+        syncs.problems(names())
+                .forEach(problem -> add(Severity.ERROR, FindingKind.SYNC, StatusCode.SYNC_FAILED.of(problem)));
+        syncs.report().forEach(this::checkSync);
+        if (!withoutOffsets().isEmpty() && syncs.problems(names()).isEmpty()) {
+            add(
+                    Severity.ERROR,
+                    FindingKind.SYNC,
+                    StatusCode.OFFSETS_NOT_SYNCED.of().with(Notice.SUBJECTS, Texts.some(withoutOffsets())));
+        }
+        mirror.ledger().countAll(mirror.name()).forEach((kind, entries) -> {
+            Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());
+            add(Severity.WARNING, FindingKind.LEDGER, losses);
+        });
+        return new CheckClusterMirrorResponse(
+                (short) 0,
+                null,
+                active.size(),
+                active.stream().mapToInt(LocalTopic::partitions).sum(),
+                lagMs < 0 || chain.lagMs() < 0 ? -1 : lagMs + chain.lagMs(),
+                List.copyOf(findings),
+                syncs.offsetsAgeMs(names()));
+    }
+
+    /** Returns the largest lag, or -1 if one is unknown. */
+    private long checkPartitions(StatusSnapshot statuses) {
+        Map<At, PartitionStatus> reported = statuses.byPartition();
+        Findings states = new Findings();
+        Findings lags = new Findings();
+        LongSummaryStatistics lagsMs = new LongSummaryStatistics();
+        for (LocalTopic topic : worstFirst(reported)) {
+            for (PartitionStatus part : partitions(topic, reported)) {
+                MirrorPartition id = part.id();
+                long lag = part.fetch().lag();
+                long lagMs = FailoverLag.lagMs(
+                        lag,
+                        part.fetch().completeAtMs(),
+                        mirror.executor().nowMs(),
+                        2L * mirror.config().fetch().waitMs() + POLL_MARGIN_MS);
+                lagsMs.accept(lagMs);
+                if (part.reportedPhase() != Phase.MIRRORING
+                        || part.log().isEmpty()
+                        || (lag < 0 && mirror.cluster().lacksSpace(id))) {
+                    states.add(
+                            StatusCode.PARTITION_STATE.of(part.stateName()).with("details", part.text()),
+                            id.toString());
+                } else {
+                    String figures = lag < 0
+                            ? ""
+                            : " (" + lag + " records"
+                                    + (lagMs < 0 ? "" : String.format(Locale.ROOT, ", %.1f s", lagMs / 1000.0)) + ")";
+                    String stall = part.stall().map(Notice::text).orElse(null);
+                    FailoverLag.problem(lag, lagMs, maxLagMs)
+                            .ifPresent(problem -> lags.add(problem.with("stall", stall), id + figures));
+                }
+            }
+            // Unknown and unaligned partitions are already named by their states.
+            Notice refusal = PendingStop.forceReason(mirror, topic, statuses);
+            if (refusal != null
+                    && (topic.role().isRestoring()
+                            || statuses.of(topic.name()).stream()
+                                    .allMatch(part -> part.reportedPhase() == Phase.MIRRORING))) {
+                states.add(refusal, topic.name());
+            }
+            defects.findings(topic.name(), statuses)
+                    .forEach(notice -> findings.add(FindingKind.RECORDS.of(Severity.ERROR, topic.name(), notice)));
+            int onSource = source.partitions(topic.name());
+            if (onSource > topic.partitions()) {
+                Notice counts = StatusCode.PARTITION_COUNT.of(onSource, topic.partitions());
+                findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic.name(), counts));
+            }
+        }
+        findings.addAll(states.as(Severity.ERROR, FindingKind.STATE));
+        findings.addAll(lags.as(Severity.ERROR, FindingKind.LAG));
+        return lagsMs.getCount() == 0 || lagsMs.getMin() < 0 ? -1 : lagsMs.getMax();
+    }
+
+    /** A finding names only its first few subjects, so they must be those that describe lists first. */
+    private List<LocalTopic> worstFirst(Map<At, PartitionStatus> reported) {
+        Descriptions descriptions = new Descriptions(mirror, source, receipts);
+        Map<TopicSummary, LocalTopic> ranked = new TreeMap<>(TopicSummary.WORST_FIRST);
+        active.forEach(topic -> ranked.put(descriptions.summary(topic, partitions(topic, reported)), topic));
+        return List.copyOf(ranked.values());
+    }
+
+    private List<PartitionStatus> partitions(LocalTopic topic, Map<At, PartitionStatus> reported) {
+        return mirror.partitionsOf(topic).stream()
+                .map(id -> reported.getOrDefault(
+                        new At(id.topic(), id.partition()), PartitionStatus.unknown(id, "no leader has loaded it")))
+                .toList();
+    }
+
+    private void checkSync(MirrorSync sync) {
+        if (sync.errorMessage() == null && sync.lastSuccessAgoMs() < 0) {
+            add(Severity.ERROR, FindingKind.SYNC, StatusCode.SYNC_PENDING.of(sync.name()));
+        }
+        sync.details()
+                .differences()
+                .forEach(notice -> add(Severity.WARNING, FindingKind.SYNC, notice.with("sync", sync.name())));
+    }
+
+    private void add(Severity severity, FindingKind kind, Notice notice) {
+        findings.add(kind.of(severity, notice));
+    }
+}

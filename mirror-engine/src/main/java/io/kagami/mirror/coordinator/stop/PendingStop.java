@@ -1,0 +1,237 @@
+package io.kagami.mirror.coordinator.stop;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.coordinator.operation.TopicResults;
+import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.StopRequest;
+import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** One stop command until its response: which topics it still covers, and its results so far. Used on the mirror's loop only. */
+public final class PendingStop {
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final StopRequest request;
+    private final Operation operation;
+    /** Topics that have a result. */
+    private final Set<String> settled = new HashSet<>();
+
+    private final Set<String> alreadyStopped = new TreeSet<>();
+
+    /** @throws Refused if a pattern is invalid, or an exclusion only works as a glob */
+    PendingStop(MirrorContext mirror, SourceCluster source, Operation operation) {
+        TopicRequest topics = operation.request().selection();
+        this.mirror = mirror;
+        this.source = source;
+        this.operation = operation;
+        this.request = new StopRequest(
+                topics.topics(),
+                topics.exclude(),
+                topics.permits(),
+                operation.request().timeoutMs());
+        List<String> candidates =
+                TopicSelection.of(mirror, request.topics(), List.of()).names();
+        Optional<String> error = request.globError(candidates);
+        if (error.isPresent()) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), error.get());
+        }
+        request.warnings(candidates).forEach(this::warn);
+    }
+
+    /** Settles the names that select nothing, and the topics that a resumed operation must not stop any more. */
+    void begin() {
+        TopicSelection selection = selection();
+        selection.refused().forEach(this::add);
+        for (StoredOperation other : mirror.cluster().operations(mirror.name())) {
+            if (request.hasPatterns()
+                    && !other.hasEnded()
+                    && (other.status().kind() == MirrorOperation.Kind.START
+                            || other.status().kind() == MirrorOperation.Kind.RESTORE)) {
+                warn("operation " + other.status().id()
+                        + " was still running and may add topics; repeat this command after it");
+            }
+        }
+        for (LocalTopic topic : selection.topics()) {
+            // An earlier coordinator may have stopped the topic, and an operator started it again.
+            if (operation.isResumed() && topic.role().isMirrored() && operation.precedes(topic)) {
+                add(TopicResults.superseded(topic.name()));
+            }
+        }
+    }
+
+    Operation operation() {
+        return operation;
+    }
+
+    StopRequest request() {
+        return request;
+    }
+
+    boolean drains() {
+        return request.permits().contains(Permit.DRAIN);
+    }
+
+    /** Evaluated on each call, because discovery may add topics during a drain. */
+    TopicSelection selection() {
+        return TopicSelection.of(mirror, request.topics(), request.exclude());
+    }
+
+    /** Returns the topics that are still to be stopped, and settles the others. A topic that is paused, stopped or fails permanently thus leaves a drain. */
+    List<LocalTopic> admit(StatusSnapshot statuses) {
+        List<LocalTopic> topics = new ArrayList<>();
+        for (LocalTopic topic : selection().topics()) {
+            if (settled.contains(topic.name()) || alreadyStopped.contains(topic.name())) {
+                continue;
+            }
+            Verdict verdict = mirror.decide(topic, drains() ? Command.DRAIN : Command.FAILOVER);
+            if (verdict.isUnchanged()) {
+                onStopped(topic);
+                continue;
+            }
+            Notice refusal = verdict.isRefused()
+                    ? verdict.cause()
+                    : drains()
+                            ? drainRefusal(topic, statuses)
+                            : request.permits().contains(Permit.FORCE) ? null : forceReason(mirror, topic, statuses);
+            if (refusal == null) {
+                operation.expiry(topic.name()).ifPresentOrElse(this::add, () -> topics.add(topic));
+            } else {
+                add(TopicResults.invalidState(topic.name(), refusal));
+            }
+        }
+        return topics;
+    }
+
+    private void onStopped(LocalTopic topic) {
+        boolean undrained = drains() && !topic.role().wasDrained();
+        if (undrained && operation.precedes(topic)) {
+            add(TopicResults.invalidState(topic.name(), StatusCode.STOPPED_FIRST.of()));
+            return;
+        }
+        if (undrained) {
+            warn("topic " + topic.name()
+                    + " was stopped earlier without a drain, so it may lack records; see its receipt");
+        }
+        alreadyStopped.add(topic.name());
+    }
+
+    /** Why the stop needs {@code --force}, or null. */
+    public static Notice forceReason(MirrorContext mirror, LocalTopic topic, StatusSnapshot statuses) {
+        List<String> unknown = statuses.of(topic.name()).stream()
+                .filter(PartitionStatus::isUnknown)
+                .map(part -> part.id().partition() + " (" + part.note() + ")")
+                .toList();
+        if (!unknown.isEmpty()) {
+            return StatusCode.STOP_OF_UNKNOWN.of(Texts.some(unknown));
+        }
+        Verdict verdict = mirror.decide(topic, Command.FAILOVER).withForce(false);
+        // The mark of a recopy is removed a moment after it has caught up, and never while the source is down.
+        if (verdict.isRefused()
+                && (topic.role().isRestoring()
+                        || statuses.of(topic.name()).stream().anyMatch(part -> isRefilling(mirror, part)))) {
+            return verdict.cause();
+        }
+        List<String> which = statuses.of(topic.name()).stream()
+                .filter(part -> part.state() == null || part.state().unsettled())
+                .map(part -> part.id().partition() + " ("
+                        + part.stateName()
+                        + (part.state() == null || part.state().error() == null
+                                ? ""
+                                : ": " + part.state().errorMessage())
+                        + ")")
+                .toList();
+        return which.isEmpty() ? null : StatusCode.STOP_OF_UNALIGNED.of(Texts.some(which));
+    }
+
+    private static boolean isRefilling(MirrorContext mirror, PartitionStatus part) {
+        return (part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))
+                || part.fetch().mirroredEnd() < mirror.handedOverOffset(part.id());
+    }
+
+    /** Why a drain could never finish, or null. */
+    private static Notice drainRefusal(LocalTopic topic, StatusSnapshot statuses) {
+        List<String> failed = statuses.of(topic.name()).stream()
+                .filter(part -> part.phase() == Phase.FAILED && part.state().retryAttempt() < 0)
+                .map(part -> part.id().partition() + " (" + part.state().errorMessage() + ")")
+                .toList();
+        return failed.isEmpty() ? null : StatusCode.DRAIN_OF_FAILED.of(Texts.some(failed));
+    }
+
+    /** Topics that an earlier command has stopped. */
+    Set<String> alreadyStopped() {
+        return Collections.unmodifiableSet(alreadyStopped);
+    }
+
+    /** A warning for each source topic that the request covers and this mirror does not have. */
+    void warnOfUnmirrored(Collection<String> sourceTopics) {
+        for (String name : request.covered(sourceTopics)) {
+            Optional<LocalTopic> local = mirror.cluster().topic(name);
+            String rule = mirror.config().exclude().excludedBy(name);
+            if (local.isEmpty()
+                    || !(mirror.name().equals(local.get().mirror())
+                            || isInAnotherMirror(local.get())
+                            || source.mirrors().isOwnCopy(name))) {
+                operation.warn("source topic " + name + " is not mirrored: "
+                        + (rule != null
+                                ? "topics.exclude has " + rule
+                                : local.isPresent()
+                                        ? "it already exists on the destination and is not in this mirror"
+                                        : "it was not started"));
+            }
+        }
+    }
+
+    /** The topic ID shows that the other mirror has the same source. */
+    private boolean isInAnotherMirror(LocalTopic topic) {
+        return topic.mirror() != null
+                && !Uuid.ZERO_UUID.equals(topic.sourceTopicId())
+                && topic.sourceTopicId().equals(source.topicId(topic.name()));
+    }
+
+    /** Ends the operation, with a warning for the topics that the source only mirrors. A stop without a drain does not wait for the source. */
+    void finish(Collection<String> topics) {
+        if (drains() || (operation.request().isDryRun() && source.isReachable())) {
+            Upstream.read(mirror, source, upstream -> {
+                upstream.judge(Set.copyOf(topics), 0).findings().forEach(finding -> operation.warn(finding.notice()));
+                operation.finish();
+            });
+        } else {
+            operation.finish();
+        }
+    }
+
+    void warn(String warning) {
+        operation.warn(warning);
+    }
+
+    void add(TopicResult result) {
+        settled.add(result.topic());
+        operation.add(result);
+    }
+}

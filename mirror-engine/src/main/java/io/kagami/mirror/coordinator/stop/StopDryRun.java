@@ -1,0 +1,284 @@
+package io.kagami.mirror.coordinator.stop;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.forward.ForwardReport;
+import io.kagami.mirror.coordinator.forward.ForwardReports;
+import io.kagami.mirror.coordinator.operation.TopicResults;
+import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.coordinator.start.LeftOutRanges;
+import io.kagami.mirror.coordinator.stop.core.DrainRound;
+import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.ReceiptText;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LossLedger.Wait;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.EndOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.FailoverLosses;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.GroupsAtStop;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.ForwardedTopic;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Reports what one stop command would do. Used on the mirror's loop only. */
+final class StopDryRun {
+    /** How long to wait for the source, which a stop does not need. */
+    private static final long SOURCE_TIMEOUT_MS = 3_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final Receipts receipts;
+    private final ForwardReports forwards;
+    private final Syncs syncs;
+    private final PendingStop stop;
+    /** Completes also without the source, because the warnings then use its last listing. */
+    private final CompletableFuture<Void> listed = new CompletableFuture<>();
+
+    private boolean reporting;
+    private Defects defects = Defects.NONE;
+    private final Map<MirrorPartition, Long> earlierEnds = new HashMap<>();
+
+    StopDryRun(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Receipts receipts,
+            ForwardReports forwards,
+            Syncs syncs,
+            PendingStop stop) {
+        this.forwards = forwards;
+        this.syncs = syncs;
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.receipts = receipts;
+        this.stop = stop;
+    }
+
+    void start() {
+        mirror.whenDone(
+                Defects.readWithDamage(mirror, stop.selection().topics(), Wait.BRIEFLY),
+                found -> {
+                    defects = found;
+                    watchSource();
+                },
+                failure -> {
+                    stop.operation().warn(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                    watchSource();
+                });
+    }
+
+    /** Only two reads of the end offsets show the producers of a topic that is not forwarded. */
+    private void watchSource() {
+        List<LocalTopic> topics = stop.selection().topics().stream()
+                .filter(topic -> topic.role().isFetched() && !topic.isForwarded())
+                .toList();
+        if (!stop.drains() || topics.isEmpty() || !source.isReachable()) {
+            readSource();
+            return;
+        }
+        CompletableFuture<Map<SourceKey, EndOffsets.End>> first = new CompletableFuture<>();
+        mirror.executor().after(SOURCE_TIMEOUT_MS, () -> first.complete(Map.of()));
+        EndOffsets.read(source, SourceKey.of(topics), first::complete);
+        first.thenAccept(ends -> {
+            topics.forEach(topic -> mirror.partitionsOf(topic)
+                    .forEach(id -> Optional.ofNullable(ends.get(SourceKey.of(topic, id.partition())))
+                            .filter(end -> end.error() == null)
+                            .ifPresent(end -> earlierEnds.put(id, end.offset()))));
+            mirror.executor().after(ends.isEmpty() ? 0 : Drain.STILL_MS, this::readSource);
+        });
+    }
+
+    private void readSource() {
+        TopicSelection selection = stop.selection();
+        mirror.executor().after(SOURCE_TIMEOUT_MS, this::onUnreachable);
+        syncs.groupsAtStop().refresh(selection.names(), () -> listed.complete(null));
+        source.metadata(
+                stop.request().hasPatterns() ? null : selection.names(),
+                metadata -> EndOffsets.read(
+                        source, SourceKey.of(selection.topics()), ends -> report(ends, Optional.of(metadata))),
+                failure -> onUnreachable());
+    }
+
+    private void onUnreachable() {
+        listed.complete(null);
+        if (!reporting) {
+            stop.warn("the source did not respond; a stop works without it, a drain does not");
+            report(Map.of(), Optional.empty());
+        }
+    }
+
+    private void report(Map<SourceKey, EndOffsets.End> ends, Optional<ClusterMetadata> metadata) {
+        if (reporting) {
+            return;
+        }
+        reporting = true;
+        forwards.of(stop.selection().topics())
+                .thenAccept(reports -> leaders.statuses(stop.selection().names(), statuses -> {
+                    List<LocalTopic> topics = stop.admit(statuses);
+                    StatusSnapshot known = receipts.withKnownLag(statuses);
+                    stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
+                    reportUnmirrored(metadata.map(SourceCluster::userTopics).orElse(Set.of()));
+                    DrainRounds rounds = new DrainRounds(mirror, known, reports);
+
+                    List<String> names = topics.stream().map(LocalTopic::name).toList();
+                    ForwardReport.unconfirmed(reports, names).forEach(stop.operation()::warn);
+                    mirror.whenDone(
+                            listed.thenCompose(done -> syncs.groupsAtStop().find(names, stop.drains())),
+                            findings -> {
+                                for (LocalTopic topic : topics) {
+                                    ForwardReport forwarded = reports.get(topic.name());
+                                    stop.add(result(
+                                            topic.name(),
+                                            forecast(topic, known, ends),
+                                            forwarded,
+                                            stop.drains()
+                                                    ? obstacles(
+                                                            metadata.map(read -> rounds.of(topic, read, ends))
+                                                                    .orElseGet(
+                                                                            () -> rounds.unread(
+                                                                                    topic,
+                                                                                    StatusCode.DRAIN_END_UNKNOWN.of(
+                                                                                            "the source does not respond"))),
+                                                            findings)
+                                                    : Set.of()));
+                                }
+                                findings.warnings().forEach(stop.operation()::warn);
+                                stop.finish(names);
+                            },
+                            stop.operation()::fail);
+                }));
+    }
+
+    private void reportUnmirrored(Set<String> sourceTopics) {
+        List<String> others = new ArrayList<>();
+        for (String name : stop.request().covered(sourceTopics)) {
+            if (stop.drains() && mirror.cluster().topic(name).isEmpty() && mirror.covers(name)) {
+                add(name, "is new on the source; would be mirrored first, then drained");
+            } else {
+                others.add(name);
+            }
+        }
+        stop.warnOfUnmirrored(others);
+    }
+
+    private void add(String topic, String text) {
+        stop.add(new TopicResult(topic, Errors.NONE.code(), text));
+    }
+
+    /** The CLI prints a result's causes instead of its message, so they include the forecast. */
+    private static TopicResult result(String topic, String forecast, ForwardReport forwarded, Set<String> obstacles) {
+        if (forwarded == null && obstacles.isEmpty()) {
+            return new TopicResult(topic, Errors.NONE.code(), forecast);
+        }
+        List<Notice> causes = new ArrayList<>();
+        if (!obstacles.isEmpty()) {
+            causes.add(StatusCode.DRAIN_BLOCKED.of(Texts.some(List.copyOf(obstacles))));
+        }
+        causes.add(StatusCode.STOP_FORECAST.of(forecast));
+        if (forwarded != null) {
+            causes.add(StatusCode.FORWARD_ENDS.of());
+            causes.addAll(forwarded.notes());
+        }
+        return TopicResults.plus(TopicResults.ok(topic), causes);
+    }
+
+    /** What a drain would wait for until its timeout, if nothing changes. */
+    private Set<String> obstacles(DrainRound.Topic topic, GroupsAtStop.Findings findings) {
+        Set<String> obstacles = new LinkedHashSet<>();
+        // The result's other causes name the applications and the changelogs.
+        topic.lastingObstacles(earlierEnds)
+                .forEach(obstacle ->
+                        obstacles.add(ForwardedTopic.isUnmoved(obstacle) ? DrainRounds.IN_USE : obstacle.cause()));
+        if (topic.forwarded()
+                && findings.changelogs().apply(topic.name()).stream()
+                        .anyMatch(notice -> notice.is(StatusCode.CHANGELOGS_INCOMPLETE))) {
+            obstacles.add("a changelog of its groups is incomplete");
+        }
+        syncs.failures(topic.name())
+                .forEach(failure ->
+                        obstacles.add(StatusCode.SYNC_FAILED.of(failure).cause()));
+        return obstacles;
+    }
+
+    private String forecast(LocalTopic topic, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends) {
+        boolean drain = stop.drains();
+        List<PartitionStatus> parts = statuses.of(topic.name());
+        LongSummaryStatistics lags = parts.stream()
+                .mapToLong(
+                        part -> lag(part, ends.get(SourceKey.of(topic, part.id().partition()))))
+                .summaryStatistics();
+        List<String> facts = new ArrayList<>();
+        facts.add((drain ? "would become writable once it is drained; " : "would become writable; ")
+                + (lags.getMin() < 0 || parts.size() < topic.partitions()
+                        ? "its lag is unknown"
+                                + ReceiptText.atLeast(FailoverLosses.of(
+                                                parts,
+                                                mirror::handedOverOffset,
+                                                mirror.executor().nowMs())
+                                        .records())
+                        : "its lag is " + lags.getSum()));
+        if (parts.stream().anyMatch(part -> part.openTransaction() >= 0)) {
+            facts.add(drain ? "open transactions must end first" : "open transactions would be aborted");
+        }
+        long retained = parts.stream()
+                .mapToLong(part -> Math.max(
+                        0,
+                        mirror.handedOverOffset(part.id())
+                                - Math.max(0, part.fetch().mirroredEnd())))
+                .sum();
+        if (retained > 0 && !drain) {
+            facts.add(retained
+                    + " handed-over offsets that are not copied back would be restored from this cluster's disks");
+        }
+        List<String> failed = parts.stream()
+                .filter(part -> part.phase() == Phase.FAILED)
+                .map(part -> String.valueOf(part.id().partition()))
+                .toList();
+        if (!failed.isEmpty()) {
+            facts.add("partition " + Texts.some(failed) + " is FAILED");
+        }
+        Long offsetsAgeMs = receipts.offsetsAgeMs(List.of(topic));
+        if (offsetsAgeMs != null && !drain) {
+            facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
+        }
+        List<String> differences = receipts.differences(
+                topic, LeftOutRanges.of(mirror, topic, parts), defects.differences(topic.name(), statuses));
+        if (!differences.isEmpty()) {
+            facts.add("as of the last sync" + (drain ? " (a drain syncs again)" : "") + ": "
+                    + String.join("; ", differences));
+        }
+        return String.join("; ", facts);
+    }
+
+    /** Negative if it is not known. */
+    private static long lag(PartitionStatus part, EndOffsets.End end) {
+        // Under load, the mirror can pass the end offset before its status is read.
+        return end == null || end.offset() < 0
+                ? -1
+                : part.log()
+                        .map(log -> end.offset() - log.highWatermark())
+                        .map(lag -> lag < 0 ? part.fetch().lag() : lag)
+                        .orElse(-1L);
+    }
+}
