@@ -303,7 +303,7 @@ public final class Broker implements AutoCloseable {
             live.adopt(after);
             partitions.follow(before, after);
         });
-        partitions.begin(this::raiseLeaderEpochs).toCompletableFuture().join();
+        partitions.reopening().begin(this::raiseLeaderEpochs).toCompletableFuture().join();
         meters.partitions(partitions, loops);
         meters.directories(logs);
         exposition.addDisks(logs);
@@ -379,7 +379,7 @@ public final class Broker implements AutoCloseable {
 
     private CleanerLoop cleaner(CleanerLoop.Settings settings, InstantSource settled) {
         return new CleanerLoop(
-                () -> List.copyOf(partitions.cleanables()),
+                () -> List.copyOf(partitions.upkeep().cleanables()),
                 new RecordRewriter(options.heap().inflatedBytesMax()),
                 settings,
                 new CleanerMeters(registry),
@@ -586,7 +586,7 @@ public final class Broker implements AutoCloseable {
                 new RepairLoop(cluster, logs, partitions, mirrors.calls(), mirrors.inspections(), mirrors.states()));
         openScrub(mirrors);
         exposition.addCertificates(security::certificateExpiry, cluster, credentials);
-        partitions.phases(mirrors::phase);
+        partitions.upkeep().phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
         mirrors.retainLedger(options.ledgerRetentionMs(), clocks.settled());
         groups.openTransactions();

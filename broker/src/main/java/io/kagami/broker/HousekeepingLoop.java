@@ -51,25 +51,25 @@ final class HousekeepingLoop implements AutoCloseable {
 
     void start(long producerExpiryMs, Runnable checkpointWatermarks) {
         every(WATERMARKS_EVERY_MS, "Checkpointing the high watermarks", checkpointWatermarks);
-        every(ROLL_EVERY_MS, "rolling segments", () -> partitions.rollDue(clock.millis()));
+        every(ROLL_EVERY_MS, "rolling segments", () -> partitions.upkeep().rollDue(clock.millis()));
         every(
                 Math.max(EXPIRE_EVERY_MS_MIN, Math.min(EXPIRE_EVERY_MS, producerExpiryMs)),
                 "forgetting idle producers",
-                () -> partitions.expireProducers(settled.millis()));
+                () -> partitions.upkeep().expireProducers(settled.millis()));
         every(EVICTION_WARNING_EVERY_MS, "Reporting evicted producers", ProducerMemory.PROCESS::warnIfEvicted);
-        every(retentionEveryMs, "deleting old segments", () -> partitions.retain(settled.millis()));
+        every(retentionEveryMs, "deleting old segments", () -> partitions.upkeep().retain(settled.millis()));
         every(FULL_RETENTION_EVERY_MS, "Deleting old segments for a full disk", this::retainIfFull);
         every(REMOVE_EVERY_MS, "removing files of deleted segments", logs::removeDeleted);
         every(CHECKPOINT_EVERY_MS, "writing checkpoints", logs::checkpoint);
         every(FLUSH_EVERY_MS, "forcing what is due by flush.ms", () -> logs.flushDue(clock.millis()));
         every(HEAL_EVERY_MS, "opening what is offline", () -> logs.heal(clock.millis()));
-        every(RECONCILE_EVERY_MS, "looking for partitions that are back", partitions::reconcile);
+        every(RECONCILE_EVERY_MS, "looking for partitions that are back", partitions.reopening()::reconcile);
         every(MOVE_EVERY_MS, "looking for logs that move", moves::look);
     }
 
     private void retainIfFull() {
         if (!partitions.fullDisks().isEmpty()) {
-            partitions.retain(settled.millis());
+            partitions.upkeep().retain(settled.millis());
         }
     }
 

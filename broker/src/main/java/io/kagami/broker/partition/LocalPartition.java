@@ -10,6 +10,7 @@ import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.log.Appended;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;
+import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
 import io.kagami.log.PartitionLog;
@@ -19,12 +20,10 @@ import io.kagami.log.core.LastTransaction;
 import io.kagami.log.core.ProducerCheck;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerFault;
-import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.core.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
-import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.protocol.platform.Platform;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -34,6 +33,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.Uuid;
@@ -62,6 +62,7 @@ final class LocalPartition implements Replica {
 
     private final ReplicaRole role;
     private final SpaceGate space;
+    private final MirrorWrites mirrorWrites;
     private volatile PartitionLog log;
     /** Who may append when the log can be used. */
     private volatile Mode mode;
@@ -75,20 +76,9 @@ final class LocalPartition implements Replica {
     private volatile int leaderEpoch;
     private volatile TopicRules rules;
     private volatile boolean deleted;
-    /** Below this everything is known to have come from the source, or to be there as well; only while mirrored. */
-    private volatile long common;
-    /** Of the source's log, -1 when it is not known; only while mirrored. */
-    private volatile long sourceEnd = -1;
-    /** Mirrored, but being stopped: the mirror appends nothing any more and clients nothing yet. */
-    private boolean mirrorClosed;
-    /** A stop is recorded and has not made the partition writable yet. */
-    private boolean stopping;
 
     /** Read-only for a handover. Open transactions can still end. */
     private boolean handingOver;
-
-    /** Of the forwarded producers, or -1. */
-    private int aliasNamespace = -1;
 
     private final PendingTruncation truncation;
 
@@ -115,6 +105,7 @@ final class LocalPartition implements Replica {
         this.number = number;
         this.loop = loop;
         this.space = space;
+        this.mirrorWrites = new MirrorWrites(this, space);
         this.log = log;
         this.mode = mode;
         this.offline = log == null || log.offline();
@@ -235,10 +226,10 @@ final class LocalPartition implements Replica {
                     }
                     boolean grew = log.view().endOffset() > end;
                     if (grew) {
-                        common = log.view().endOffset();
+                        mirrorWrites.onReplicated(log.view().endOffset());
                     }
                     // What the leader forces before it relies on it, its followers force before they acknowledge it.
-                    boolean forced = grew && (stopping || OwnTopics.reserved(topic));
+                    boolean forced = grew && (mirrorWrites.isStopping() || OwnTopics.reserved(topic));
                     return forced || log.flushDue() ? flushed() : CompletableFuture.<Void>completedFuture(null);
                 })
                 .thenCompose(flush -> flush);
@@ -297,7 +288,7 @@ final class LocalPartition implements Replica {
     }
 
     /** On the loop, after an append of this broker's own. */
-    private void announceAppend() {
+    void announceAppend() {
         LogView view = log.view();
         followers.passed(view.endOffset());
         role.appended(view);
@@ -311,12 +302,12 @@ final class LocalPartition implements Replica {
 
     @Override
     public void sourceEnd(long end) {
-        sourceEnd = end;
+        mirrorWrites.sourceEnd(end);
     }
 
     @Override
     public boolean comesAgain(long offset) {
-        long known = sourceEnd;
+        long known = mirrorWrites.sourceEnd();
         return mode == Mode.MIRRORED && (known < 0 || offset <= known);
     }
 
@@ -394,7 +385,7 @@ final class LocalPartition implements Replica {
     }
 
     /** On the loop: completes there when all that was appended so far is on disk; the loop does not wait for it. */
-    private CompletableFuture<Void> flushed() {
+    CompletableFuture<Void> flushed() {
         CompletableFuture<Void> done = new CompletableFuture<>();
         PartitionLog forced = log;
         forced.forceSoon().whenComplete((nothing, failure) -> {
@@ -437,7 +428,7 @@ final class LocalPartition implements Replica {
         refuseUnlessLeader();
     }
 
-    private void refuseUnlessLeader() {
+    void refuseUnlessLeader() {
         if (role.tenure() == NOT_LEADER || !role.settled()) {
             throw role.notLeader();
         }
@@ -474,43 +465,12 @@ final class LocalPartition implements Replica {
 
     @Override
     public CompletionStage<AppendOutcome> appendMirrored(long expectedEndOffset, ByteBuffer batches) {
-        return onLoop(() -> {
-            if (deleted || mode == Mode.WRITABLE || mirrorClosed || role.tenure() == NOT_LEADER) {
-                return new AppendOutcome(Result.NOT_MIRRORED, position());
-            }
-            refuseIfOffline();
-            if (log.view().endOffset() != expectedEndOffset || !role.settled()) {
-                return new AppendOutcome(Result.STALE, position());
-            }
-            int bytes = space.claimMirrored(this, log, batches);
-            Result result = bytes < batches.remaining() ? Result.NO_SPACE : Result.APPENDED;
-            if (bytes == 0 && result == Result.NO_SPACE) {
-                return new AppendOutcome(result, position());
-            }
-            Appended appended = space.appendMirrored(this, log, batches, bytes).orElse(null);
-            if (appended == null) {
-                return new AppendOutcome(Result.EPOCH_TOO_LOW, position());
-            }
-
-            common = appended.endOffset();
-            announceAppend();
-            if (log.flushDue()) {
-                flushed(); // nobody is told that it is safe: the source still has it
-            }
-            return new AppendOutcome(result, position());
-        });
+        return onLoop(() -> mirrorWrites.append(expectedEndOffset, batches));
     }
 
     @Override
     public CompletionStage<Position> appendRestored(long expectedEndOffset, ByteBuffer batches, long removedOffset) {
-        return change(() -> {
-            refuseUnlessClosed(BatchHeader.maxLeaderEpoch(batches));
-            if (log.view().endOffset() != expectedEndOffset) {
-                throw new InvalidRequestException(this + " no longer ends at offset " + expectedEndOffset);
-            }
-            space.restore(this, log, batches, removedOffset);
-            announceAppend();
-        });
+        return change(() -> mirrorWrites.appendRestored(expectedEndOffset, batches, removedOffset));
     }
 
     @Override
@@ -533,7 +493,7 @@ final class LocalPartition implements Replica {
         role.announceChange();
         boolean changed = PendingTruncation.apply(point, log);
         role.replaced(log.view());
-        common = point.restarts() ? point.offset() : Math.min(common, log.view().endOffset());
+        mirrorWrites.onTruncated(point, log.view().endOffset());
         return changed;
     }
 
@@ -606,10 +566,8 @@ final class LocalPartition implements Replica {
 
     private void switchTo(Mode wanted) {
         if (mode != wanted) {
-            mirrorClosed = false;
             LOG.debug("{} is {} now, it was {}", this, wanted, mode);
-            common = 0; // what was written here need not be at the source
-            sourceEnd = -1;
+            mirrorWrites.onModeChange();
             mode = wanted;
         }
     }
@@ -634,42 +592,17 @@ final class LocalPartition implements Replica {
 
     @Override
     public CompletionStage<Position> closeMirror() {
-        return change(() -> mirrorClosed = mode == Mode.MIRRORED);
+        return change(mirrorWrites::close);
     }
 
     @Override
     public CompletionStage<List<AbortedTransaction>> abortOpen(int epoch) {
-        return forced(() -> {
-            refuseUnlessClosed(epoch);
-            List<ProducerEntry> aborted = log.abortOpen(epoch);
-            Failpoint.reached("stop:aborts-written");
-            announceAppend();
-            return aborted.stream()
-                    .map(each -> new AbortedTransaction(each.producerId(), each.epoch(), each.firstOffset()))
-                    .toList();
-        });
+        return forced(() -> mirrorWrites.abortOpen(epoch));
     }
 
     @Override
     public CompletionStage<Reset> resetProducers(int epoch) {
-        return forced(() -> {
-            refuseUnlessClosed(epoch);
-            log.resetProducers(epoch, aliasNamespace);
-            Failpoint.reached("stop:reset-written");
-            announceAppend();
-            return new Reset(position(), log.view().maxProducerId());
-        });
-    }
-
-    private void refuseUnlessClosed(int epoch) {
-        refuseUnlessLeader();
-        if (!mirrorClosed) {
-            throw new InvalidRequestException(this + " is not being stopped: it is " + mode());
-        }
-        if (epoch > leaderEpoch) {
-            throw new InvalidRequestException(
-                    this + " has the leader epoch " + leaderEpoch + ", below " + epoch + " of what is to be appended");
-        }
+        return forced(() -> mirrorWrites.resetProducers(epoch));
     }
 
     @Override
@@ -703,15 +636,7 @@ final class LocalPartition implements Replica {
         mirror = topicImage.mirror();
         rules = newRules;
         handingOver = topicImage.role().isHandingOver();
-        aliasNamespace = topicImage.aliasNamespace();
-        stopping = image.mirroring().readOnly() && !topicImage.mirrored();
-        // A node that skips images can miss the release between a stop and a new start.
-        mirrorClosed &= stopping;
-        if (role.image() != null
-                && role.image().mirroring().releasedAtMs() != image.mirroring().releasedAtMs()) {
-            common = 0;
-            sourceEnd = -1;
-        }
+        mirrorWrites.follow(topicImage, role.image(), image);
         leaderEpoch = Math.max(leaderEpoch, image.leaderEpoch());
         switchTo(modeOf(image));
         applyPendingTruncation(image.mirroring());
@@ -726,11 +651,24 @@ final class LocalPartition implements Replica {
      * @param mirroring whether the partition follows its source right now, so that all it holds is common
      */
     long cleanBound(boolean mirroring) {
-        return mode == Mode.WRITABLE || mirroring ? highWatermark() : Math.min(common, highWatermark());
+        return mode == Mode.WRITABLE || mirroring ? highWatermark() : Math.min(mirrorWrites.commonEndOffset(), highWatermark());
     }
 
     static Mode modeOf(PartitionImage image) {
         return image.mirroring().readOnly() ? Mode.MIRRORED : Mode.WRITABLE;
+    }
+
+    /** Unlike {@link #mode()}, this also holds while the log is offline. */
+    boolean isReadOnly() {
+        return mode == Mode.MIRRORED;
+    }
+
+    boolean isDeleted() {
+        return deleted;
+    }
+
+    LogName logName() {
+        return new LogName(topic, number);
     }
 
     /** Null when there is none. */
@@ -745,7 +683,7 @@ final class LocalPartition implements Replica {
     }
 
     /** Runs upkeep of the log (roll, reconfigure); a fault takes the partition offline. */
-    void upkeep(java.util.function.Consumer<PartitionLog> work) {
+    void upkeep(Consumer<PartitionLog> work) {
         assert loop.inLoop();
         if (deleted || offline) {
             return;
@@ -754,6 +692,15 @@ final class LocalPartition implements Replica {
             work.accept(log);
         } catch (StorageFault e) {
             takeOffline(e);
+        }
+    }
+
+    /** Queues {@link #upkeep} on the loop, unless the loop rejects it. Any thread. */
+    void queueUpkeep(Consumer<PartitionLog> work) {
+        try {
+            loop.execute(() -> upkeep(work));
+        } catch (RejectedExecutionException e) {
+            LOG.debug("Skipped the upkeep of {}: {}", this, e.getMessage());
         }
     }
 
@@ -778,7 +725,7 @@ final class LocalPartition implements Replica {
         });
     }
 
-    private void refuseIfOffline() {
+    void refuseIfOffline() {
         if (deleted) {
             throw new UnknownTopicOrPartitionException(this + " has been deleted");
         }
@@ -787,7 +734,7 @@ final class LocalPartition implements Replica {
         }
     }
 
-    private Position position() {
+    Position position() {
         LogView now = view();
         return new Position(
                 now.startOffset(),
@@ -857,7 +804,7 @@ final class LocalPartition implements Replica {
     }
 
     /** The log as it is now in its directory: it failed on another thread, or was opened again. */
-    void fallIn(PartitionLog found, LogOptions options) {
+    void reopen(PartitionLog found, LogOptions options) {
         assert loop.inLoop();
         if (deleted) {
             return;

@@ -11,6 +11,7 @@ import io.kagami.log.StorageFault;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
@@ -41,14 +42,12 @@ final class LogRemoval {
                             .toArray(CompletableFuture<?>[]::new))
                     .join();
         }
-        dispose(partitions.stream()
-                .map(partition -> new LogName(partition.topic(), partition.partition()))
-                .toList());
+        dispose(partitions.stream().map(LocalPartition::logName).toList());
     }
 
     private void detach(LocalPartition partition) {
         partition.markDeleted();
-        directory.detach(new LogName(partition.topic(), partition.partition()), Disposal.DELETE);
+        directory.detach(partition.logName(), Disposal.DELETE);
     }
 
     /**
@@ -76,6 +75,15 @@ final class LogRemoval {
             }
         }
         dispose(deleted);
+    }
+
+    /** Renames a log that has the name of a hosted partition but the ID of another topic. */
+    void setAside(LogName name, UUID foundTopicId) {
+        LOG.warn(
+                "the log directory {} belongs to another topic id, {}; it is renamed to *-stray and not used",
+                name,
+                Uuids.toKafka(foundTopicId));
+        directory.setAside(name);
     }
 
     private void dispose(List<LogName> deleted) {

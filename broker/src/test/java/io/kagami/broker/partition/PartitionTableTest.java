@@ -157,12 +157,12 @@ class PartitionTableTest {
         assertCleanedUpTo(0);
         table.cleaning().allow(ID, week);
         assertCleanedUpTo(1);
-        assertThat(table.cleanables()).hasSize(week.compaction().enabled() ? 1 : 0);
+        assertThat(table.upkeep().cleanables()).hasSize(week.compaction().enabled() ? 1 : 0);
     }
 
     private void assertCleanedUpTo(long offset) throws Exception {
-        assertThat(table.cleanables()).allMatch(log -> log.bound().getAsLong() == offset);
-        table.retain(TimeUnit.DAYS.toMillis(30));
+        assertThat(table.upkeep().cleanables()).allMatch(log -> log.bound().getAsLong() == offset);
+        table.upkeep().retain(TimeUnit.DAYS.toMillis(30));
         assertThat(get(partition(0).advanceStart(0)).startOffset()).isEqualTo(offset);
     }
 
@@ -432,18 +432,18 @@ class PartitionTableTest {
         Path inTheWay = Files.createFile(dir.resolve("t-0"));
         apply(image.with(topic(ID, null, null, 3)));
         AtomicInteger raises = new AtomicInteger();
-        table.begin(raised -> {
+        table.reopening().begin(raised -> {
             raises.incrementAndGet();
             apply(image.with(topic(ID, null, null, raised.get(0).epoch())));
             return CompletableFuture.completedFuture(image);
         });
         for (int i = 0; i < 3; i++) {
-            table.reconcile();
+            table.reopening().reconcile();
             loopIsIdle();
         }
         assertThat(partition(0).mode()).isEqualTo(Mode.OFFLINE);
         Files.delete(inTheWay);
-        table.reconcile();
+        table.reopening().reconcile();
         loopIsIdle();
         assertThat(get(partition(0).append(batch(0, -1))).baseOffset()).isZero();
         assertThat(raises).hasValue(1);
@@ -468,7 +468,7 @@ class PartitionTableTest {
         open();
         table.follow(Image.EMPTY, image);
         List<LeaderEpochRaised> raised = new ArrayList<>();
-        get(table.begin(raises -> {
+        get(table.reopening().begin(raises -> {
             raised.addAll(raises);
             return CompletableFuture.completedFuture(image);
         }));

@@ -196,7 +196,7 @@ class ChangesOfMirrorTopicsTest {
         });
         partitions = new PartitionTable(
                 logs, loops, (topic, overrides) -> LogOptions.DEFAULT, Map::of, TestNodes.UNREGISTERED);
-        partitions.phases((topic, partition) -> phase);
+        partitions.upkeep().phases((topic, partition) -> phase);
         cluster.prepare(partitions::follow);
         GroupApis groups = GroupApis.start(
                 cluster,

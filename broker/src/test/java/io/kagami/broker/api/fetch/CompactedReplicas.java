@@ -288,7 +288,7 @@ final class CompactedReplicas implements AutoCloseable {
 
     /** @param beforeSwap runs whenever the cleaner is about to turn to the partition's loop */
     void clean(int id, Runnable beforeSwap) {
-        Cleanable log = nodes[id].table().cleanables().get(0);
+        Cleanable log = nodes[id].table().upkeep().cleanables().get(0);
         Compactor compactor = new Compactor(
                 new RecordRewriter(1 << 20), Pace.UNLIMITED, new Compactor.Limits(1 << 14, 0.9, 4096, 1 << 20));
         try {
