@@ -1,0 +1,306 @@
+package io.kagami.broker;
+
+import io.kagami.broker.api.ApiVersionsHandler;
+import io.kagami.broker.api.Apis;
+import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.admin.DeleteRecordsHandler;
+import io.kagami.broker.api.admin.LogDirsHandler;
+import io.kagami.broker.api.admin.MetadataApis;
+import io.kagami.broker.api.admin.MetadataOptions;
+import io.kagami.broker.api.admin.QuorumHandler;
+import io.kagami.broker.api.coordinators.GroupApis;
+import io.kagami.broker.api.fetch.FetchHandler;
+import io.kagami.broker.api.fetch.OffsetsHandler;
+import io.kagami.broker.api.fetch.RackAwareReader;
+import io.kagami.broker.api.guard.GuardedApis;
+import io.kagami.broker.api.mirrors.CommandTable;
+import io.kagami.broker.api.mirrors.HungDiskHandler;
+import io.kagami.broker.api.produce.ForwardedWrites;
+import io.kagami.broker.api.produce.ProduceHandler;
+import io.kagami.broker.api.security.MirrorAudit;
+import io.kagami.broker.api.security.SecurityApis;
+import io.kagami.broker.audit.SecurityWriter;
+import io.kagami.broker.auth.BrokerSecurity;
+import io.kagami.broker.check.NodeCapacity;
+import io.kagami.broker.check.NodeCheck;
+import io.kagami.broker.check.NodeFindings;
+import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.config.ListenerSecurityConfig;
+import io.kagami.broker.coordinator.OffsetsTopic;
+import io.kagami.broker.coordinator.TxnTopic;
+import io.kagami.broker.hang.HungDisks;
+import io.kagami.broker.heap.HeapPlan;
+import io.kagami.broker.metrics.Scrape;
+import io.kagami.broker.mirror.BrokerMirrors;
+import io.kagami.broker.mirror.ports.ClusterMembership;
+import io.kagami.broker.mirror.ports.ClusterMetadataPort;
+import io.kagami.broker.mirror.ports.MirrorAclsPort;
+import io.kagami.broker.mirror.retain.RetainLoop;
+import io.kagami.broker.mirror.shard.ShardContext;
+import io.kagami.broker.move.MoveLoops;
+import io.kagami.broker.net.SocketServer;
+import io.kagami.broker.partition.Partition;
+import io.kagami.broker.partition.PartitionTable;
+import io.kagami.broker.peer.ClusterNetwork;
+import io.kagami.broker.quota.ClientQuotas;
+import io.kagami.broker.repair.NodeFiles;
+import io.kagami.broker.repair.RepairLoop;
+import io.kagami.broker.repair.Repairs;
+import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.broker.scrub.ClusterScrub;
+import io.kagami.broker.scrub.InternalScrub;
+import io.kagami.broker.scrub.LocalScrub;
+import io.kagami.broker.scrub.ScrubCheckpoint;
+import io.kagami.broker.scrub.ScrubLoop;
+import io.kagami.broker.time.Clocks;
+import io.kagami.log.LogDirectories;
+import io.kagami.log.disk.DiskWatch;
+import io.kagami.log.disk.FileDisk;
+import io.kagami.log.disk.WatchedDisk;
+import io.kagami.mirror.ConfigAdmission;
+import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.protocol.platform.Platform;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import io.netty.util.Timer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.protocol.ApiKeys;
+
+/** Starts the coordinators, the mirrors and the scrub of a node whose partitions are open, and connects each API to its handler. */
+final class RequestHandlers {
+    private static final int TIMER_TICK_MS = 10;
+
+    record Node(
+            BrokerConfig config,
+            DynamicBrokerConfig live,
+            BrokerOptions options,
+            BoundAddresses bound,
+            BrokerSecurity security,
+            SocketServer server,
+            ClusterNetwork network,
+            RaftCluster cluster,
+            ClusterMember member,
+            Clocks clocks) {}
+
+    record Storage(
+            FileDisk disk,
+            LogDirectories logs,
+            PartitionTable partitions,
+            MoveLoops moves,
+            NodeFiles files,
+            DiskWatch watch,
+            HungDisks hungDisks) {}
+
+    /** The parts behind the handlers. The caller starts the scrub's schedule. */
+    record Services(GroupApis coordinators, BrokerMirrors mirrors, ScrubLoop scrub, ClusterScrub scrubs) {}
+
+    /** The handlers of the client listeners and of the controller listener. */
+    record Wired(Handler clients, Handler controller, Services services) {}
+
+    private final Node node;
+    private final Storage storage;
+    private final BrokerConfig config;
+    private final RaftCluster cluster;
+    private final PartitionTable partitions;
+    private final PrometheusMeterRegistry registry;
+    private final Scrape exposition;
+    private final StartedParts started;
+    private final NodeFindings findings = new NodeFindings();
+    private final List<Map<Short, Handler>> families = new ArrayList<>();
+
+    RequestHandlers(Node node, Storage storage, PrometheusMeterRegistry registry, Scrape exposition, StartedParts started) {
+        this.node = node;
+        this.storage = storage;
+        this.config = node.config();
+        this.cluster = node.cluster();
+        this.partitions = storage.partitions();
+        this.registry = registry;
+        this.exposition = exposition;
+        this.started = started;
+    }
+
+    /** Call it once. */
+    Wired start() {
+        BrokerOptions options = node.options();
+        BrokerSecurity security = node.security();
+        QuorumHandler quorum = new QuorumHandler(
+                cluster,
+                node.network()::requestController,
+                config.security().controller().map(ListenerSecurityConfig::name).orElse(""),
+                node.bound()::advertised,
+                node.clocks().wall());
+        FetchHandler fetch = startFetchHandler();
+        NodeCalls calls = new NodeCalls(cluster, node.network().peers());
+        GroupApis groups = started.add(
+                "coordinators",
+                GroupApis.start(
+                        cluster,
+                        partitions,
+                        node.network().peers(),
+                        calls,
+                        options.groupOptions(),
+                        options.txnOptions(),
+                        node.clocks()));
+        families.add(logHandlers(fetch));
+        families.add(quorum.handlers());
+        families.add(groups.handlers());
+        SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
+        families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));
+
+        MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
+        storage.files().addKeyFile(credentials, cluster, config.metadataDir());
+        ConfigAdmission admission = new ConfigAdmission(credentials);
+        ShardContext shards = new ShardContext(cluster, partitions, calls, node.clocks().wall());
+        MetadataOptions metadataOptions = metadataOptions();
+        ClusterMetadataPort metadata = new ClusterMetadataPort(
+                cluster,
+                partitions,
+                () -> node.live().now().topicDefaults(),
+                config.replicationFactor(),
+                new MirrorAclsPort(securityWriter, security.authorizer()),
+                metadataOptions);
+        NodeCheck nodes = nodeCheck(calls, groups);
+        started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments())).start();
+        BrokerMirrors mirrors = started.add(
+                "mirrors",
+                BrokerMirrors.start(shards, metadata, groups.local(), nodes, options.mirrorOptions(credentials), registry));
+        families.add(Map.of(
+                ApiKeys.PRODUCE.id,
+                new ProduceHandler(
+                        partitions,
+                        groups.transactions(),
+                        new ForwardedWrites(partitions, mirrors::forward),
+                        options.heap().inflatedBytesMax(),
+                        node.clocks().wall())));
+        exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
+        Services services = openScrub(groups, mirrors);
+        exposition.addCertificates(security::certificateExpiry, cluster, credentials);
+        partitions.upkeep().phases(mirrors::phase);
+        groups.retainOffsets(mirrors.offsetRetention());
+        mirrors.retainLedger(options.ledgerRetentionMs(), node.clocks().settled());
+        groups.openTransactions();
+
+        CommandTable commands = new CommandTable(
+                cluster,
+                HungDiskHandler.around(config.nodeId(), id -> cluster.applied().brokers().isActive(id), storage.hungDisks()),
+                config.cluster().interBrokerListener(),
+                mirrors.handlers(admission, options.lazyTopics(), nodes, services.scrubs()));
+        families.add(commands.handlers());
+        families.add(MetadataApis.handlers(cluster, metadataOptions, this::isReadable, admission));
+        // These stop before the parts above, so that waiting requests still get their responses.
+        started.add("waiting fetches", fetch::stop);
+        started.add("listeners", node.server()::stopAccepting);
+
+        Handler routed = Apis.of(families)::apply;
+        Handler audited = new MirrorAudit(routed, security.audit(), commands::auditEvent);
+        Handler authorized =
+                security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image, commands::guard) : audited;
+        return new Wired(
+                new ClientQuotas(authorized, () -> cluster.image().security(), registry),
+                quorum.onControllerListener(authorized),
+                services);
+    }
+
+    private FetchHandler startFetchHandler() {
+        Timer timer = Platform.current().newWheelTimer("fetch-timer", TIMER_TICK_MS);
+        started.add("timer", timer::stop);
+        BoundAddresses bound = node.bound();
+        FetchHandler fetch = new FetchHandler(
+                partitions,
+                timer,
+                config.fetchBytesMax(),
+                config.fetchSessions(),
+                node.options().heap().bytes(HeapPlan.Part.FETCH_SESSIONS),
+                listener -> new FetchHandler.Here(
+                        config.nodeId(),
+                        bound.advertised(listener).host(),
+                        bound.advertised(listener).port()),
+                () -> Instant.ofEpochMilli(node.clocks().awakeMs()),
+                node.member().leaderThrottle(),
+                new RackAwareReader(
+                        partitions,
+                        config.rackAwareReplicaSelector(),
+                        config.nodeId(),
+                        config.cluster().fetchWaitMaxMs(),
+                        registry));
+        cluster.listen(fetch::follow);
+        return fetch;
+    }
+
+    private Map<Short, Handler> logHandlers(FetchHandler fetch) {
+        OffsetsHandler offsets = new OffsetsHandler(partitions, node.options().heap().inflatedBytesMax());
+        LogDirsHandler directories = new LogDirsHandler(storage.logs(), partitions, storage.moves()::look);
+        return Map.of(
+                ApiKeys.API_VERSIONS.id,
+                apiVersions(),
+                ApiKeys.FETCH.id,
+                fetch,
+                ApiKeys.LIST_OFFSETS.id,
+                (Handler) offsets::listOffsets,
+                ApiKeys.OFFSET_FOR_LEADER_EPOCH.id,
+                (Handler) offsets::offsetForLeaderEpoch,
+                ApiKeys.DELETE_RECORDS.id,
+                new DeleteRecordsHandler(partitions),
+                ApiKeys.DESCRIBE_LOG_DIRS.id,
+                directories,
+                ApiKeys.ALTER_REPLICA_LOG_DIRS.id,
+                (Handler) directories::alter);
+    }
+
+    private Handler apiVersions() {
+        Handler versions = new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId());
+        return (request, session) -> versions.handle(request, session)
+                .thenApply(response -> node.network().recognizePeer(request, session, response));
+    }
+
+    private MetadataOptions metadataOptions() {
+        return new MetadataOptions(
+                node.bound()::advertised,
+                config.autoCreateTopics(),
+                config.deleteTopics(),
+                config.numPartitions(),
+                config.replicationFactor(),
+                config.topicDefaults(),
+                config.shown(),
+                node.live(),
+                Map.of(
+                        OffsetsTopic.NAME,
+                        node.options().groupOptions().topic().asMade(),
+                        TxnTopic.NAME,
+                        node.options().txnOptions().topic().asMade()));
+    }
+
+    private boolean isReadable(String topic, int partition) {
+        return partitions.get(topic, partition).map(Partition::readable).orElse(true);
+    }
+
+    private NodeCheck nodeCheck(NodeCalls calls, GroupApis groups) {
+        NodeCapacity capacity =
+                new NodeCapacity(cluster, node.options()::heap, storage.disk()::segments, node.server(), groups::shardSizes);
+        findings.add(capacity::findings);
+        exposition.addCapacity(config.nodeId(), capacity);
+        return new NodeCheck(cluster, calls, findings, capacity::coordinators);
+    }
+
+    private Services openScrub(GroupApis groups, BrokerMirrors mirrors) {
+        DynamicBrokerConfig live = node.live();
+        Repairs repairs = started.add(
+                "repairs",
+                new RepairLoop(cluster, storage.logs(), partitions, mirrors.calls(), mirrors.inspections(), mirrors.states()));
+        repairs.recordLossesIn(mirrors::onLoss);
+        ScrubCheckpoint checkpoint =
+                new ScrubCheckpoint(new WatchedDisk(new FileDisk(), storage.watch()), config.metadataDir(), node.clocks().wall());
+        ScrubLoop scrub = started.add(
+                "scrub",
+                new ScrubLoop(partitions, config.cluster().broker(), repairs, storage.files(), checkpoint, live.scrubSettings()));
+        live.follow(now -> scrub.configure(live.scrubSettings()));
+        findings.add(() -> scrub.status().findings());
+        exposition.addScrub(scrub::status, repairs, mirrors.damage()::ledLosses);
+        InternalScrub internal = started.add("scrub of the internal topics", new InternalScrub(partitions, repairs));
+        ClusterScrub scrubs = new ClusterScrub(
+                cluster, mirrors.calls(), node.network()::requestController, new LocalScrub(config.nodeId(), scrub, internal));
+        return new Services(groups, mirrors, scrub, scrubs);
+    }
+}
