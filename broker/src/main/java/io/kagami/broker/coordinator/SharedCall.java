@@ -1,67 +1,89 @@
 package io.kagami.broker.coordinator;
 
 import io.kagami.mirror.Stages;
-import java.util.HashSet;
-import java.util.Set;
+import io.kagami.protocol.platform.Tasks;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
  * Makes one call at a time; the requests that arrive during it share the next. Each request is thus served by a call that began after it. Thread-safe.
  */
-public final class SharedCall<K, R> {
-    private record Round<K, R>(Set<K> keys, CompletableFuture<R> result) {}
+public final class SharedCall<T, R> {
+    private record Request<T, R>(T item, CompletableFuture<R> result) {}
 
-    private final Function<Set<K>, CompletionStage<R>> call;
-    private Round<K, R> waiting;
+    private final Function<List<T>, CompletionStage<R>> call;
+    private final int itemsMax;
+    private final ToLongFunction<R> lingerMs;
+    private final Deque<Request<T, R>> queue = new ArrayDeque<>();
     private boolean running;
 
-    public SharedCall(Function<Set<K>, CompletionStage<R>> call) {
+    /** @param call gets the items in the order of their requests, including duplicates */
+    public SharedCall(Function<List<T>, CompletionStage<R>> call) {
+        this(call, Integer.MAX_VALUE, result -> 0);
+    }
+
+    /** @param lingerMs how long the next call waits after a result, unless {@code itemsMax} items are waiting already */
+    public SharedCall(Function<List<T>, CompletionStage<R>> call, int itemsMax, ToLongFunction<R> lingerMs) {
         this.call = call;
+        this.itemsMax = itemsMax;
+        this.lingerMs = lingerMs;
     }
 
-    public CompletionStage<R> request(K key) {
-        return requestAll(Set.of(key));
-    }
-
-    /** For a call that needs no keys. */
+    /** For a call that needs no items. */
     public CompletionStage<R> request() {
-        return requestAll(Set.of());
+        return request(null);
     }
 
-    private CompletionStage<R> requestAll(Set<K> keys) {
-        CompletionStage<R> result = enqueue(keys);
-        next();
-        return result;
-    }
-
-    private synchronized CompletionStage<R> enqueue(Set<K> keys) {
-        if (waiting == null) {
-            waiting = new Round<>(new HashSet<>(), new CompletableFuture<>());
+    public CompletionStage<R> request(T item) {
+        Request<T, R> request = new Request<>(item, new CompletableFuture<>());
+        synchronized (this) {
+            queue.add(request);
         }
-        waiting.keys().addAll(keys);
-        return waiting.result();
+        next();
+        return request.result();
+    }
+
+    private synchronized List<Request<T, R>> take() {
+        List<Request<T, R>> batch = new ArrayList<>();
+        while (!running && !queue.isEmpty() && batch.size() < itemsMax) {
+            batch.add(queue.remove());
+        }
+        running |= !batch.isEmpty();
+        return batch;
     }
 
     private void next() {
-        Round<K, R> round;
-        synchronized (this) {
-            if (running || waiting == null) {
-                return;
-            }
-            running = true;
-            round = waiting;
-            waiting = null;
+        List<Request<T, R>> batch = take();
+        if (batch.isEmpty()) {
+            return;
         }
-        CompletionStage<R> outcome =
-                CompletableFuture.completedFuture(round.keys()).thenCompose(call);
-        Stages.forward(outcome, round.result());
-        outcome.whenComplete((value, failure) -> {
-            synchronized (this) {
-                running = false;
+        List<T> items = batch.stream().map(Request::item).toList();
+        CompletionStage<R> outcome = CompletableFuture.completedFuture(items).thenCompose(call);
+        outcome.whenComplete((result, failure) -> {
+            long delayMs = failure != null || isNextFull() ? 0 : lingerMs.applyAsLong(result);
+            if (delayMs == 0) {
+                resume();
+            } else {
+                Tasks.delayed(delayMs).execute(this::resume);
             }
-            next();
+            batch.forEach(request -> Stages.forward(outcome, request.result()));
         });
+    }
+
+    private synchronized boolean isNextFull() {
+        return queue.size() >= itemsMax;
+    }
+
+    private void resume() {
+        synchronized (this) {
+            running = false;
+        }
+        next();
     }
 }

@@ -21,6 +21,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.platform.Tasks;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -78,7 +79,7 @@ public final class ClusterGroups implements LocalGroups {
 
     /** A failback truncates all partitions at once, and each needs every shard. */
     private final SharedCall<String, Map<At, Map<String, Committed>>> reads =
-            new SharedCall<>(topics -> standings(topics).thenApply(ClusterGroups::byPartition));
+            new SharedCall<>(topics -> standings(new HashSet<>(topics)).thenApply(ClusterGroups::byPartition));
 
     private final SharedCall<Void, Void> flushes = new SharedCall<>(any -> flush());
 

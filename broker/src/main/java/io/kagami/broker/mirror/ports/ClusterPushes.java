@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.SharedCall;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.PartitionId;
@@ -40,14 +41,14 @@ public final class ClusterPushes implements LocalPushes, AutoCloseable {
     private final Cluster cluster;
     private final Partitions partitions;
     private final RetainedRecords retained;
-    private final ChangeBatcher<PushRecord.Report> reports;
+    private final SharedCall<PushRecord.Report, ClusterImage> reports;
     private final ExecutorService readers = Platform.current().newPool("push", READER_THREADS);
 
     public ClusterPushes(Cluster cluster, Partitions partitions, NodeCalls calls) {
         this.cluster = cluster;
         this.partitions = partitions;
         this.retained = new ClusterRetainedRecords(cluster, calls);
-        this.reports = new ChangeBatcher<>(batch -> cluster.propose(new PushRecord.Progressed(batch)));
+        this.reports = SharedProposals.of(batch -> cluster.propose(new PushRecord.Progressed(batch)));
     }
 
     @Override
@@ -111,7 +112,7 @@ public final class ClusterPushes implements LocalPushes, AutoCloseable {
     public CompletionStage<Boolean> store(
             MirrorPartition partition, long pushId, int electedEpoch, PushProgress progress) {
         PartitionId id = new PartitionId(partition.topicId(), partition.partition());
-        return reports.submit(new PushRecord.Report(id, pushId, electedEpoch, progress))
+        return reports.request(new PushRecord.Report(id, pushId, electedEpoch, progress))
                 .thenApply(after -> after.topic(id.topicId())
                         .map(TopicImage::push)
                         .filter(push -> push.id() == pushId

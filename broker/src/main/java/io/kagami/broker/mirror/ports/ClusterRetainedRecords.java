@@ -1,6 +1,8 @@
 package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.SharedCall;
+import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.PushRecord;
@@ -25,12 +27,12 @@ final class ClusterRetainedRecords implements RetainedRecords {
 
     private final Cluster cluster;
     private final NodeCalls calls;
-    private final ChangeBatcher<PushRecord.RestoredLog> restored;
+    private final SharedCall<PushRecord.RestoredLog, ClusterImage> restored;
 
     ClusterRetainedRecords(Cluster cluster, NodeCalls calls) {
         this.cluster = cluster;
         this.calls = calls;
-        this.restored = new ChangeBatcher<>(logs -> cluster.propose(new PushRecord.Restored(logs)));
+        this.restored = SharedProposals.of(logs -> cluster.propose(new PushRecord.Restored(logs)));
     }
 
     private static PartitionId idOf(MirrorPartition partition) {
@@ -71,7 +73,7 @@ final class ClusterRetainedRecords implements RetainedRecords {
 
     @Override
     public CompletionStage<?> storeRestored(MirrorPartition partition, int electedEpoch, long stopId, long endOffset) {
-        return restored.submit(new PushRecord.RestoredLog(idOf(partition), electedEpoch, stopId, endOffset))
+        return restored.request(new PushRecord.RestoredLog(idOf(partition), electedEpoch, stopId, endOffset))
                 .thenAccept(after -> {
                     if (after.partition(idOf(partition))
                             .filter(image -> image.mirroring().copiesBack())

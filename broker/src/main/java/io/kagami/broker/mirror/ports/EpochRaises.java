@@ -1,6 +1,8 @@
 package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.SharedCall;
+import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochsRaised;
@@ -18,12 +20,12 @@ import org.apache.kafka.common.protocol.Errors;
 /** Raises leader epochs in the metadata log in batches, so that stopping thousands of partitions costs few records. Thread-safe. */
 final class EpochRaises {
     private final Cluster cluster;
-    private final ChangeBatcher<LeaderEpochRaised> batcher;
+    private final SharedCall<LeaderEpochRaised, ClusterImage> batcher;
 
     EpochRaises(Cluster cluster) {
         this.cluster = cluster;
         this.batcher =
-                new ChangeBatcher<>(raises -> cluster.propose(new LeaderEpochsRaised(highestOfEachPartition(raises))));
+                SharedProposals.of(raises -> cluster.propose(new LeaderEpochsRaised(highestOfEachPartition(raises))));
     }
 
     /** Completes when the metadata says at least {@code epoch}; fails with {@link Refused} when the partition is gone. */
@@ -35,7 +37,7 @@ final class EpochRaises {
                 .isPresent()) {
             return CompletableFuture.completedFuture(null);
         }
-        return batcher.submit(new LeaderEpochRaised(topicId, partition, epoch)).thenAccept(image -> {
+        return batcher.request(new LeaderEpochRaised(topicId, partition, epoch)).thenAccept(image -> {
             if (image.partition(id).isEmpty()) {
                 throw new Refused(
                         Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),

@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.coordinator.SharedCall;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.PartitionId;
@@ -23,8 +24,8 @@ public final class MirrorChanges implements AutoCloseable {
     private final Cluster cluster;
     private final InstantSource clock;
     private final Executor later;
-    private final ChangeBatcher<TruncationPoint> truncations;
-    private final ChangeBatcher<Release> releases;
+    private final SharedCall<TruncationPoint, ClusterImage> truncations;
+    private final SharedCall<Release, ClusterImage> releases;
     private volatile boolean closed;
 
     private record Run(PartitionId id, int electedEpoch, Truncation truncation, CompletableFuture<Void> done) {}
@@ -34,9 +35,9 @@ public final class MirrorChanges implements AutoCloseable {
         this.cluster = cluster;
         this.clock = clock;
         this.later = later;
-        this.truncations = new ChangeBatcher<>(points -> cluster.propose(
+        this.truncations = SharedProposals.of(points -> cluster.propose(
                 new LogsTruncated(cluster.nodeId(), cluster.image().brokers().epoch(cluster.nodeId()), points)));
-        this.releases = new ChangeBatcher<>(batch -> cluster.propose(new MirrorsReleased(batch)));
+        this.releases = SharedProposals.of(batch -> cluster.propose(new MirrorsReleased(batch)));
     }
 
     /**
@@ -63,7 +64,7 @@ public final class MirrorChanges implements AutoCloseable {
             run.done().complete(null);
         } else {
             truncations
-                    .submit(new TruncationPoint(run.id(), partition.leaderEpoch(), run.truncation(), true))
+                    .request(new TruncationPoint(run.id(), partition.leaderEpoch(), run.truncation(), true))
                     .whenComplete((after, failure) -> {
                         if (failure == null) {
                             advance(run, wasRecorded(after, run.id()));
@@ -87,7 +88,7 @@ public final class MirrorChanges implements AutoCloseable {
         if (!awaitsRelease(topic, id)) {
             return CompletableFuture.completedFuture(null);
         }
-        return releases.submit(new Release(id, electedEpoch, topic.desiredIndex(), clock.millis()))
+        return releases.request(new Release(id, electedEpoch, topic.desiredIndex(), clock.millis()))
                 .thenAccept(after -> {
                     if (awaitsRelease(after.topic(id.topicId()).orElse(null), id)) {
                         throw notLeader();
