@@ -23,6 +23,7 @@ import io.kagami.broker.metrics.ClusterMeters;
 import io.kagami.broker.metrics.Meters;
 import io.kagami.broker.metrics.Scrape;
 import io.kagami.broker.metrics.ScrapeServer;
+import io.kagami.broker.mirror.BrokerMirrors;
 import io.kagami.broker.move.MoveLoops;
 import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.broker.net.ConnectionRate;
@@ -33,6 +34,7 @@ import io.kagami.broker.partition.PartitionLoops;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.peer.ClusterNetwork;
 import io.kagami.broker.repair.NodeFiles;
+import io.kagami.broker.repair.Repairs;
 import io.kagami.broker.replication.DirectoryAuditLoop;
 import io.kagami.broker.status.StatusPage;
 import io.kagami.broker.time.AwakeTime;
@@ -98,6 +100,10 @@ public final class Broker implements AutoCloseable {
     private PartitionTable partitions;
     private volatile DiskWatchLoop diskWatch;
 
+    // The simulation inspects these two parts.
+    volatile BrokerMirrors runningMirrors;
+    volatile Repairs repairs;
+
     private Broker(
             BrokerConfig config,
             InstantSource clock,
@@ -160,7 +166,8 @@ public final class Broker implements AutoCloseable {
                         config.cluster().replicaLagMaxMs(),
                         fatal));
         diskWatch.bindTo(registry);
-        security = started.add("security", new BrokerSecurity(config, this::securityState, scramUsers, clock, registry));
+        security =
+                started.add("security", new BrokerSecurity(config, this::securityState, scramUsers, clock, registry));
         started.add("JVM meters", exposition);
         listen();
         health.notReady("opening the metadata in " + config.metadataDir());
@@ -174,7 +181,8 @@ public final class Broker implements AutoCloseable {
                         config.clusterId(),
                         clock,
                         failure -> fatal.accept("the metadata log failed", failure),
-                        new ControllerLink(config.cluster(), metadataLost, network, id -> clusterId = id, health::notReady),
+                        new ControllerLink(
+                                config.cluster(), metadataLost, network, id -> clusterId = id, health::notReady),
                         diskWatch.watch(),
                         options.heap().replicasMax()));
         HungDisks hungDisks = HungDisks.ofCluster(diskWatch, cluster, network.channel());
@@ -184,7 +192,8 @@ public final class Broker implements AutoCloseable {
         new ClusterMeters(cluster).bindTo(registry);
         Clocks clocks = clocks();
         health.notReady("registering with the cluster");
-        member = started.add("replication", new ClusterMember(config, live, cluster, network, diskWatch::awakeMs, fatal));
+        member = started.add(
+                "replication", new ClusterMember(config, live, cluster, network, diskWatch::awakeMs, fatal));
         member.register(config, bound.endpoints());
         started.add("clean shutdown mark", this::markCleanShutdown);
         health.notReady("recovering the logs in " + config.logDirs());
@@ -197,7 +206,8 @@ public final class Broker implements AutoCloseable {
                         config.metadataDir(),
                         live::minFreeBytes,
                         diskWatch::awakeMs));
-        FileDisk fileDisk = FileDisk.limitedTo(server.logFilesMax(), options.heap().segmentsMax(), disks::space);
+        FileDisk fileDisk =
+                FileDisk.limitedTo(server.logFilesMax(), options.heap().segmentsMax(), disks::space);
         server.reserveFiles(fileDisk::reservedFiles);
         LogDirectories logs = started.add(
                 "logs",
@@ -228,7 +238,11 @@ public final class Broker implements AutoCloseable {
             live.adopt(after);
             partitions.follow(before, after);
         });
-        partitions.reopening().begin(this::raiseLeaderEpochs).toCompletableFuture().join();
+        partitions
+                .reopening()
+                .begin(this::raiseLeaderEpochs)
+                .toCompletableFuture()
+                .join();
         meters.partitions(partitions, loops);
         meters.directories(logs);
         exposition.addDisks(logs);
@@ -241,21 +255,24 @@ public final class Broker implements AutoCloseable {
                         config.producerExpiryMs(),
                         () -> diskWatch.watch().task(config.metadataDir(), () -> member.checkpoint(partitions)));
         if (cleaning.enabled()) {
-            CleanerLoop cleaner =
-                    started.add("cleaner", cleaner(options.cleanerSettings(live.now().cleaning()), clocks.settled()));
+            CleanerLoop cleaner = started.add(
+                    "cleaner", cleaner(options.cleanerSettings(live.now().cleaning()), clocks.settled()));
             live.follow(now -> cleaner.change(options.cleanerSettings(now.cleaning())));
         }
         health.notReady("starting the request handlers");
 
         RequestHandlers handlers = new RequestHandlers(
-                new RequestHandlers.Node(config, live, options, bound, security, server, network, cluster, member, clocks),
+                new RequestHandlers.Node(
+                        config, live, options, bound, security, server, network, cluster, member, clocks),
                 new RequestHandlers.Storage(fileDisk, logs, partitions, moves, files, diskWatch.watch(), hungDisks),
                 registry,
                 exposition,
                 started);
         RequestHandlers.Wired wired = handlers.start();
         health.watch(new NodeHealth.Parts(cluster, network, hungDisks, logs, partitions, wired.services()));
-        disks.connect(wired.services().mirrors().calls());
+        runningMirrors = wired.services().mirrors();
+        repairs = wired.services().repairs();
+        disks.connect(runningMirrors.calls());
         apis.set(wired.clients());
         network.serve(wired.controller()::handle);
         bound.writePorts();
@@ -338,11 +355,7 @@ public final class Broker implements AutoCloseable {
         if (config.metricsListener() != null) {
             StatusPage page = started.add(
                     "status page",
-                    new StatusPage(
-                            StatusPageAccess.of(config),
-                            health,
-                            clock,
-                            () -> Platform.nanoTime() / 1_000_000));
+                    new StatusPage(StatusPageAccess.of(config), health, clock, () -> Platform.nanoTime() / 1_000_000));
             ScrapeServer scrape = started.add(
                     "metrics",
                     new ScrapeServer(

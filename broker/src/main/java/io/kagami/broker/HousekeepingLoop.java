@@ -57,7 +57,9 @@ final class HousekeepingLoop implements AutoCloseable {
                 "forgetting idle producers",
                 () -> partitions.upkeep().expireProducers(settled.millis()));
         every(EVICTION_WARNING_EVERY_MS, "Reporting evicted producers", ProducerMemory.PROCESS::warnIfEvicted);
-        every(retentionEveryMs, "deleting old segments", () -> partitions.upkeep().retain(settled.millis()));
+        every(retentionEveryMs, "deleting old segments", () -> partitions
+                .upkeep()
+                .retain(settled.millis()));
         every(FULL_RETENTION_EVERY_MS, "Deleting old segments for a full disk", this::retainIfFull);
         every(REMOVE_EVERY_MS, "removing files of deleted segments", logs::removeDeleted);
         every(CHECKPOINT_EVERY_MS, "writing checkpoints", logs::checkpoint);

@@ -101,31 +101,37 @@ final class NodeHealth implements StatusPage.Source {
         return troubles;
     }
 
-        @Override
-        public ClusterStatus cluster() {
-            List<String> reasons = missing();
-            return reasons.isEmpty()
-                    ? ClusterStatus.of(config.nodeId(), parts.cluster().image(), parts.cluster().quorum(), troubles())
-                    : ClusterStatus.notReady(config.nodeId(), String.join("; ", reasons));
-        }
-
-        @Override
-        public Map<String, MirrorSpec> mirrors() {
-            return notReadyReason == null ? parts.cluster().image().mirrors() : Map.of();
-        }
-
-        @Override
-        public CompletionStage<MirrorDescription> describe(String mirror) {
-            return parts.services().mirrors().describe(mirror);
-        }
-
-        @Override
-        public CompletionStage<TotalLag> lag(String mirror) {
-            return parts.services().mirrors().lag(mirror);
-        }
-
-        @Override
-        public CompletionStage<List<NodeScrub>> scrubs() {
-            return notReadyReason == null ? parts.services().scrubs().describeAll() : CompletableFuture.completedFuture(List.of());
-        }
+    @Override
+    public ClusterStatus cluster() {
+        List<String> reasons = missing();
+        return reasons.isEmpty()
+                ? ClusterStatus.of(
+                        config.nodeId(),
+                        parts.cluster().image(),
+                        parts.cluster().quorum(),
+                        troubles())
+                : ClusterStatus.notReady(config.nodeId(), String.join("; ", reasons));
     }
+
+    @Override
+    public Map<String, MirrorSpec> mirrors() {
+        return notReadyReason == null ? parts.cluster().image().mirrors() : Map.of();
+    }
+
+    @Override
+    public CompletionStage<MirrorDescription> describe(String mirror) {
+        return parts.services().mirrors().describe(mirror);
+    }
+
+    @Override
+    public CompletionStage<TotalLag> lag(String mirror) {
+        return parts.services().mirrors().lag(mirror);
+    }
+
+    @Override
+    public CompletionStage<List<NodeScrub>> scrubs() {
+        return notReadyReason == null
+                ? parts.services().scrubs().describeAll()
+                : CompletableFuture.completedFuture(List.of());
+    }
+}

@@ -94,7 +94,7 @@ final class RequestHandlers {
             HungDisks hungDisks) {}
 
     /** The parts behind the handlers. The caller starts the scrub's schedule. */
-    record Services(GroupApis coordinators, BrokerMirrors mirrors, ScrubLoop scrub, ClusterScrub scrubs) {}
+    record Services(GroupApis coordinators, BrokerMirrors mirrors, Repairs repairs, ScrubLoop scrub, ClusterScrub scrubs) {}
 
     /** The handlers of the client listeners and of the controller listener. */
     record Wired(Handler clients, Handler controller, Services services) {}
@@ -110,7 +110,8 @@ final class RequestHandlers {
     private final NodeFindings findings = new NodeFindings();
     private final List<Map<Short, Handler>> families = new ArrayList<>();
 
-    RequestHandlers(Node node, Storage storage, PrometheusMeterRegistry registry, Scrape exposition, StartedParts started) {
+    RequestHandlers(
+            Node node, Storage storage, PrometheusMeterRegistry registry, Scrape exposition, StartedParts started) {
         this.node = node;
         this.storage = storage;
         this.config = node.config();
@@ -152,7 +153,8 @@ final class RequestHandlers {
         MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
         storage.files().addKeyFile(credentials, cluster, config.metadataDir());
         ConfigAdmission admission = new ConfigAdmission(credentials);
-        ShardContext shards = new ShardContext(cluster, partitions, calls, node.clocks().wall());
+        ShardContext shards =
+                new ShardContext(cluster, partitions, calls, node.clocks().wall());
         MetadataOptions metadataOptions = metadataOptions();
         ClusterMetadataPort metadata = new ClusterMetadataPort(
                 cluster,
@@ -162,10 +164,12 @@ final class RequestHandlers {
                 new MirrorAclsPort(securityWriter, security.authorizer()),
                 metadataOptions);
         NodeCheck nodes = nodeCheck(calls, groups);
-        started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments())).start();
+        started.add("retained segments", new RetainLoop(shards, storage.logs().newRetainedSegments()))
+                .start();
         BrokerMirrors mirrors = started.add(
                 "mirrors",
-                BrokerMirrors.start(shards, metadata, groups.local(), nodes, options.mirrorOptions(credentials), registry));
+                BrokerMirrors.start(
+                        shards, metadata, groups.local(), nodes, options.mirrorOptions(credentials), registry));
         families.add(Map.of(
                 ApiKeys.PRODUCE.id,
                 new ProduceHandler(
@@ -184,7 +188,8 @@ final class RequestHandlers {
 
         CommandTable commands = new CommandTable(
                 cluster,
-                HungDiskHandler.around(config.nodeId(), id -> cluster.applied().brokers().isActive(id), storage.hungDisks()),
+                HungDiskHandler.around(
+                        config.nodeId(), id -> cluster.applied().brokers().isActive(id), storage.hungDisks()),
                 config.cluster().interBrokerListener(),
                 mirrors.handlers(admission, options.lazyTopics(), nodes, services.scrubs()));
         families.add(commands.handlers());
@@ -230,7 +235,8 @@ final class RequestHandlers {
     }
 
     private Map<Short, Handler> logHandlers(FetchHandler fetch) {
-        OffsetsHandler offsets = new OffsetsHandler(partitions, node.options().heap().inflatedBytesMax());
+        OffsetsHandler offsets =
+                new OffsetsHandler(partitions, node.options().heap().inflatedBytesMax());
         LogDirsHandler directories = new LogDirsHandler(storage.logs(), partitions, storage.moves()::look);
         return Map.of(
                 ApiKeys.API_VERSIONS.id,
@@ -277,8 +283,8 @@ final class RequestHandlers {
     }
 
     private NodeCheck nodeCheck(NodeCalls calls, GroupApis groups) {
-        NodeCapacity capacity =
-                new NodeCapacity(cluster, node.options()::heap, storage.disk()::segments, node.server(), groups::shardSizes);
+        NodeCapacity capacity = new NodeCapacity(
+                cluster, node.options()::heap, storage.disk()::segments, node.server(), groups::shardSizes);
         findings.add(capacity::findings);
         exposition.addCapacity(config.nodeId(), capacity);
         return new NodeCheck(cluster, calls, findings, capacity::coordinators);
@@ -288,19 +294,31 @@ final class RequestHandlers {
         DynamicBrokerConfig live = node.live();
         Repairs repairs = started.add(
                 "repairs",
-                new RepairLoop(cluster, storage.logs(), partitions, mirrors.calls(), mirrors.inspections(), mirrors.states()));
+                new RepairLoop(
+                        cluster, storage.logs(), partitions, mirrors.calls(), mirrors.inspections(), mirrors.states()));
         repairs.recordLossesIn(mirrors::onLoss);
-        ScrubCheckpoint checkpoint =
-                new ScrubCheckpoint(new WatchedDisk(new FileDisk(), storage.watch()), config.metadataDir(), node.clocks().wall());
+        ScrubCheckpoint checkpoint = new ScrubCheckpoint(
+                new WatchedDisk(new FileDisk(), storage.watch()),
+                config.metadataDir(),
+                node.clocks().wall());
         ScrubLoop scrub = started.add(
                 "scrub",
-                new ScrubLoop(partitions, config.cluster().broker(), repairs, storage.files(), checkpoint, live.scrubSettings()));
+                new ScrubLoop(
+                        partitions,
+                        config.cluster().broker(),
+                        repairs,
+                        storage.files(),
+                        checkpoint,
+                        live.scrubSettings()));
         live.follow(now -> scrub.configure(live.scrubSettings()));
         findings.add(() -> scrub.status().findings());
         exposition.addScrub(scrub::status, repairs, mirrors.damage()::ledLosses);
         InternalScrub internal = started.add("scrub of the internal topics", new InternalScrub(partitions, repairs));
         ClusterScrub scrubs = new ClusterScrub(
-                cluster, mirrors.calls(), node.network()::requestController, new LocalScrub(config.nodeId(), scrub, internal));
-        return new Services(groups, mirrors, scrub, scrubs);
+                cluster,
+                mirrors.calls(),
+                node.network()::requestController,
+                new LocalScrub(config.nodeId(), scrub, internal));
+        return new Services(groups, mirrors, repairs, scrub, scrubs);
     }
 }

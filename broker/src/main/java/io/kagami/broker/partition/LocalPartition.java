@@ -651,7 +651,9 @@ final class LocalPartition implements Replica {
      * @param mirroring whether the partition follows its source right now, so that all it holds is common
      */
     long cleanBound(boolean mirroring) {
-        return mode == Mode.WRITABLE || mirroring ? highWatermark() : Math.min(mirrorWrites.commonEndOffset(), highWatermark());
+        return mode == Mode.WRITABLE || mirroring
+                ? highWatermark()
+                : Math.min(mirrorWrites.commonEndOffset(), highWatermark());
     }
 
     static Mode modeOf(PartitionImage image) {

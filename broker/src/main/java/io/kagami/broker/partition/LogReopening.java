@@ -111,8 +111,7 @@ public final class LogReopening {
                 continue;
             }
             reconcilesToSkip = 0;
-            PartitionLog found =
-                    directory.get(each.logName()).orElse(null);
+            PartitionLog found = directory.get(each.logName()).orElse(null);
             boolean offline = each.mode() == Mode.OFFLINE;
             boolean lost = found == null && offline && complete;
             boolean returns = lost || (found != null && offline && !found.offline());

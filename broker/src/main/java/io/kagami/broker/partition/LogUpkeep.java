@@ -107,7 +107,8 @@ public final class LogUpkeep {
 
     /** Compaction waits for a push, or the target could miss a tombstone. */
     private long pushedEnd(LocalPartition partition) {
-        return image.get().topic(partition.topicId())
+        return image.get()
+                .topic(partition.topicId())
                 .filter(topic -> topic.role().isPushed())
                 .map(topic ->
                         topic.push().partitions().get(partition.partition()).confirmedOffset())

@@ -64,7 +64,8 @@ final class MirrorWrites {
         stopping = after.mirroring().readOnly() && !topic.mirrored();
         // A node that skips images can miss the release between a stop and a new start.
         closed &= stopping;
-        if (before != null && before.mirroring().releasedAtMs() != after.mirroring().releasedAtMs()) {
+        if (before != null
+                && before.mirroring().releasedAtMs() != after.mirroring().releasedAtMs()) {
             forgetSource();
         }
     }

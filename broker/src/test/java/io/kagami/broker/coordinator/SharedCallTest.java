@@ -36,7 +36,8 @@ class SharedCallTest {
         Map<List<String>, CompletableFuture<Integer>> calls = new HashMap<>();
         SharedCall<String, Integer> shared = new SharedCall<>(
                 items -> calls.computeIfAbsent(items, any -> new CompletableFuture<>()), 2, lingerMs -> lingerMs);
-        List<CompletionStage<Integer>> results = Stream.of("a", "b", "c", "d").map(shared::request).toList();
+        List<CompletionStage<Integer>> results =
+                Stream.of("a", "b", "c", "d").map(shared::request).toList();
 
         calls.get(List.of("a")).complete(60_000);
         assertThat(calls).containsOnlyKeys(List.of(List.of("a"), List.of("b", "c")));
