@@ -20,6 +20,8 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.type.TypeFactory;
 import com.fasterxml.jackson.dataformat.smile.SmileGenerator;
 import com.fasterxml.jackson.dataformat.smile.databind.SmileMapper;
+import io.kagami.broker.core.mirror.EncodedState;
+import io.kagami.mirror.core.PartitionState;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.codec.RecordSchema;
 import java.io.IOException;
@@ -65,6 +67,8 @@ final class CallMapper {
                 .addSerializer(Uuid.class, writing(Object::toString))
                 .addSerializer(Optional.class, writing(optional -> ((Optional<?>) optional).orElse(null)))
                 .addSerializer(Map.class, writing(map -> toPairs((Map<?, ?>) map)))
+                .addSerializer(PartitionState.class, writing(state -> EncodedState.of((PartitionState) state)))
+                .addDeserializer(PartitionState.class, reading(EncodedState.class, EncodedState::decode))
                 .addDeserializer(String.class, fromText(LongNames::share))
                 .addDeserializer(Uuid.class, fromText(Uuid::fromString))
                 .addDeserializer(Optional.class, new Container<>(type -> type.containedType(0), Optional::ofNullable))
@@ -98,6 +102,15 @@ final class CallMapper {
             @Override
             public void serialize(T value, JsonGenerator out, SerializerProvider provider) throws IOException {
                 provider.defaultSerializeValue(convert.apply(value), out);
+            }
+        };
+    }
+
+    private static <S, T> JsonDeserializer<T> reading(Class<S> sent, Function<S, T> convert) {
+        return new JsonDeserializer<>() {
+            @Override
+            public T deserialize(JsonParser in, DeserializationContext context) throws IOException {
+                return convert.apply(context.readValue(in, sent));
             }
         };
     }

@@ -47,6 +47,7 @@ import io.kagami.mirror.core.GroupDifference;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.LedgerEntry;
 import io.kagami.mirror.core.LeftOut;
+import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
@@ -193,7 +194,7 @@ class StoresTest {
             get(states.propose(
                     at(p),
                     new PartitionState(
-                            Phase.FAILED, 0, Phase.MIRRORING, -1, StatusCode.UNCLASSIFIED.of("why \u00fc " + p)),
+                            Phase.FAILED, 0, Origin.FETCH, -1, StatusCode.UNCLASSIFIED.of("why \u00fc " + p)),
                     1));
         }
         long stopId = cluster.image().index();

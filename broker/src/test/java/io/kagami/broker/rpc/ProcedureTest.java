@@ -2,6 +2,7 @@ package io.kagami.broker.rpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.core.mirror.EncodedState;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -75,6 +76,7 @@ class ProcedureTest {
             case "double" -> next / 3.0;
             case "String" -> "鏡" + next;
             case "Uuid" -> new Uuid(-next, next);
+            case "PartitionState" -> ((EncodedState) sampleRecord(EncodedState.class)).decode();
             case "ByteBuffer" -> ByteBuffer.wrap(new byte[] {1, -1, -2, 4}, 1, 2);
             default -> raw.isEnum() ? raw.getEnumConstants()[next % raw.getEnumConstants().length] : sampleRecord(raw);
         };

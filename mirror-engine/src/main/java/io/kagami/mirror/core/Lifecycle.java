@@ -1,6 +1,12 @@
 package io.kagami.mirror.core;
 
-import static io.kagami.mirror.core.PartitionState.UNSETTLED_RECOVER;
+import static io.kagami.mirror.core.Origin.ALIGNMENT;
+import static io.kagami.mirror.core.Origin.EPOCH_BUMP;
+import static io.kagami.mirror.core.Origin.FAILURE;
+import static io.kagami.mirror.core.Origin.FETCH;
+import static io.kagami.mirror.core.Origin.START;
+import static io.kagami.mirror.core.Origin.UNCLEAN_ELECTION;
+import static io.kagami.mirror.core.Origin.UNSETTLED_RECOVER;
 import static io.kagami.mirror.core.Phase.EPOCH_FENCING;
 import static io.kagami.mirror.core.Phase.FAILED;
 import static io.kagami.mirror.core.Phase.LOG_ALIGNMENT;
@@ -34,7 +40,7 @@ public final class Lifecycle {
     /** Targets that may be the first state of a partition. */
     private static final Set<Phase> FROM_NONE = EnumSet.of(LOG_ALIGNMENT, PAUSING, STOPPING, STOPPED, FAILED);
     /** What an alignment remembers of why it was begun, over failures and retries. */
-    private static final Set<Phase> KEPT = EnumSet.of(STOPPED, FAILED, ULE_RECOVERY, UNSETTLED_RECOVER);
+    private static final Set<Origin> KEPT = EnumSet.of(START, FAILURE, UNCLEAN_ELECTION, UNSETTLED_RECOVER);
 
     static {
         FROM.put(LOG_ALIGNMENT, EnumSet.of(STOPPED, FAILED, PAUSED));
@@ -72,7 +78,7 @@ public final class Lifecycle {
             if (phase == null && emptyLog) {
                 return go(s, STOPPED, null, 0, null, new Effect.Release());
             }
-            return go(s, STOPPING, previousOf(s), 0, null, new Effect.Quiesce());
+            return go(s, STOPPING, interrupted(s), 0, null, new Effect.Quiesce());
         }
         if (phase == STOPPING) {
             // only an explicit start leaves STOPPED, and what is being stopped gets there first
@@ -87,7 +93,7 @@ public final class Lifecycle {
             };
         }
         if (phase == null || phase == STOPPED) {
-            return go(s, LOG_ALIGNMENT, STOPPED, 0, null, new Effect.Align());
+            return go(s, LOG_ALIGNMENT, START, 0, null, new Effect.Align());
         }
         return switch (phase) {
             case FAILED -> new Step(s, s.retryAttempt() < 0 ? List.of() : List.of(new Effect.RetryAfter(retryDelayMs)));
@@ -102,18 +108,17 @@ public final class Lifecycle {
     }
 
     private static Decision resumed(PartitionState s) {
-        if (s.previous() == MIRRORING) {
+        if (s.origin() == FETCH) {
             return go(s, MIRRORING, null, 0, null, new Effect.Fetch());
         }
-        if (s.previous() == ULE_RECOVERY) {
+        if (s.origin() == UNCLEAN_ELECTION) {
             return go(s, ULE_RECOVERY, null, 0, null, new Effect.Converge());
         }
-        if (s.previous() == STOPPED || s.previous() == UNSETTLED_RECOVER) {
-            return go(s, LOG_ALIGNMENT, causeOnRetry(s.previous()), 0, null, new Effect.Align());
+        if (s.origin() == START || s.origin() == UNSETTLED_RECOVER) {
+            return go(s, LOG_ALIGNMENT, causeOnRetry(s.origin()), 0, null, new Effect.Align());
         }
-        if (s.previous() == FAILED || (s.previous() == LOG_ALIGNMENT && s.error() != null)) {
-            return go(
-                    s, FAILED, LOG_ALIGNMENT, -1, s.error() == null ? StatusCode.FAILED_BEFORE_PAUSE.of() : s.error());
+        if (s.origin() == FAILURE || (s.origin() == ALIGNMENT && s.error() != null)) {
+            return go(s, FAILED, ALIGNMENT, -1, s.error() == null ? StatusCode.FAILED_BEFORE_PAUSE.of() : s.error());
         }
         return go(s, LOG_ALIGNMENT, null, 0, null, new Effect.Align());
     }
@@ -123,20 +128,26 @@ public final class Lifecycle {
         if (s == null || s.phase() != LOG_ALIGNMENT) {
             return illegal(s, "aligned");
         }
-        return epochTooLow
-                ? go(
-                        s,
+        if (!epochTooLow) {
+            return go(s, MIRRORING, null, s.retryAttempt(), null, new Effect.Fetch());
+        }
+        boolean acceptsEpochJump = onCommand(s);
+        return new Step(
+                new PartitionState(
                         EPOCH_FENCING,
-                        onCommand(s) ? LOG_ALIGNMENT : null,
+                        s.stateEpoch(),
+                        null,
+                        false,
+                        acceptsEpochJump,
                         s.retryAttempt(),
                         null,
-                        new Effect.RaiseEpoch())
-                : go(s, MIRRORING, null, s.retryAttempt(), null, new Effect.Fetch());
+                        s.recoveryIndex()),
+                List.of(new Effect.RaiseEpoch()));
     }
 
     /** Whether this epoch bump ends the alignment of a start or a recover command, which accepts a jump of the source's epoch. */
     public static boolean acceptsEpochJump(PartitionState s) {
-        return s != null && s.phase() == EPOCH_FENCING && s.previous() == LOG_ALIGNMENT;
+        return s != null && s.acceptsEpochJump();
     }
 
     /** The source's log is another one from some point on, and the topic allows to follow it. */
@@ -183,18 +194,21 @@ public final class Lifecycle {
         if (s == null || s.phase() != MIRRORING) {
             return illegal(s, "recopied");
         }
-        return go(s, MIRRORING, MIRRORING, s.retryAttempt(), null);
+        return new Step(
+                new PartitionState(
+                        MIRRORING, s.stateEpoch(), null, true, false, s.retryAttempt(), null, s.recoveryIndex()),
+                List.of());
     }
 
     /** See {@link #onRecopied}. */
     public static boolean isRecopied(PartitionState s) {
-        return s != null && s.phase() == MIRRORING && s.previous() == MIRRORING;
+        return s != null && s.recopied();
     }
 
     /** No fetch and no append is in flight. */
     public static Decision onQuiet(PartitionState s) {
         if (s != null && s.phase() == PAUSING) {
-            return go(s, PAUSED, s.previous(), 0, s.error());
+            return go(s, PAUSED, s.origin(), 0, s.error());
         }
         if (s != null && s.phase() == STOPPING) {
             return new Step(s, List.of(new Effect.HandOver()));
@@ -230,9 +244,9 @@ public final class Lifecycle {
             return illegal(s, "failure");
         }
         boolean realign = failure.realign() && (s == null || s.phase() != ULE_RECOVERY);
-        Phase before = kept(s) != null ? kept(s) : realign ? LOG_ALIGNMENT : previousOf(s);
+        Origin before = kept(s) != null ? kept(s) : realign ? ALIGNMENT : interrupted(s);
         // A recover that fails does not settle what an earlier alignment has left open.
-        Phase cause = before == UNSETTLED_RECOVER ? LOG_ALIGNMENT : before;
+        Origin cause = before == UNSETTLED_RECOVER ? ALIGNMENT : before;
         if (failure.permanent()) {
             return go(s, FAILED, cause, -1, failure.cause(), new Effect.StopFetch());
         }
@@ -263,10 +277,10 @@ public final class Lifecycle {
             return illegal(s, "retry");
         }
         return switch (wanted) {
-            case STOPPED -> go(s, STOPPING, s.previous(), s.retryAttempt(), null, new Effect.Quiesce());
+            case STOPPED -> go(s, STOPPING, s.origin(), s.retryAttempt(), null, new Effect.Quiesce());
             case PAUSED -> go(s, PAUSING, pausedFrom(s), 0, s.error(), new Effect.Quiesce());
             case MIRRORING ->
-                s.previous() == MIRRORING
+                s.origin() == FETCH
                         ? go(s, MIRRORING, null, s.retryAttempt(), null, new Effect.Fetch())
                         : go(
                                 s,
@@ -278,8 +292,8 @@ public final class Lifecycle {
         };
     }
 
-    private static Phase causeOnRetry(Phase kept) {
-        return kept == UNSETTLED_RECOVER ? FAILED : kept;
+    private static Origin causeOnRetry(Origin kept) {
+        return kept == UNSETTLED_RECOVER ? FAILURE : kept;
     }
 
     /**
@@ -312,7 +326,7 @@ public final class Lifecycle {
         if (s.phase() != FAILED || wanted != Desired.MIRRORING) {
             return new Step(s, List.of());
         }
-        Phase asked = kept(s) == STOPPED ? STOPPED : FAILED;
+        Origin asked = kept(s) == START ? START : FAILURE;
         return go(s, LOG_ALIGNMENT, asked, 0, earlierFailure(s), new Effect.Align());
     }
 
@@ -329,25 +343,25 @@ public final class Lifecycle {
         boolean runs = s.phase() == MIRRORING || s.phase() == EPOCH_FENCING || s.phase() == ULE_RECOVERY;
         if (wanted == Desired.MIRRORING && runs) {
             return go(
-                    s, FAILED, FAILED, 1, StatusCode.RECOPYING.of(), new Effect.StopFetch(), new Effect.RetryAfter(1));
+                    s, FAILED, FAILURE, 1, StatusCode.RECOPYING.of(), new Effect.StopFetch(), new Effect.RetryAfter(1));
         }
         if (wanted == Desired.MIRRORING && s.phase() == LOG_ALIGNMENT) {
-            return go(s, LOG_ALIGNMENT, kept(s) == STOPPED ? STOPPED : FAILED, 0, null, new Effect.Align());
+            return go(s, LOG_ALIGNMENT, kept(s) == START ? START : FAILURE, 0, null, new Effect.Align());
         }
         return onRecover(s, wanted);
     }
 
     /**
      * Whether an alignment is the first of its run, so that the local log proves nothing about the source. That is true until one ends, over
-     * failures, pauses and restarts: {@link PartitionState#previous} says STOPPED for as long.
+     * failures, pauses and restarts: the state keeps {@link Origin#START} for as long.
      */
     public static boolean firstAlignment(PartitionState s) {
-        return s != null && s.phase() == LOG_ALIGNMENT && s.previous() == STOPPED;
+        return s != null && s.phase() == LOG_ALIGNMENT && s.origin() == START;
     }
 
     /** Whether a partition that is being stopped, or paused, never came to the end of the first alignment of its run. */
     public static boolean neverAligned(PartitionState s) {
-        return s != null && s.previous() == STOPPED;
+        return s != null && s.origin() == START;
     }
 
     /** Whether the log may end with records that the source never had or has lost, which an alignment has yet to truncate. */
@@ -359,45 +373,53 @@ public final class Lifecycle {
 
     /** Whether an operator's own command led to this alignment, so that what he permits counts: not in what errors led to later. */
     public static boolean onCommand(PartitionState s) {
-        return s != null && s.phase() == LOG_ALIGNMENT && (s.previous() == STOPPED || s.previous() == FAILED);
+        return s != null && s.phase() == LOG_ALIGNMENT && (s.origin() == START || s.origin() == FAILURE);
     }
 
     /** Whether a recover command began this alignment, and the partition had failed in an earlier one. */
     public static boolean recoversFailedAlignment(PartitionState s) {
-        return onCommand(s) && s.previous() == FAILED && s.unsettled();
+        return onCommand(s) && s.origin() == FAILURE && s.unsettled();
     }
 
     /** Whether this alignment retries a failed recovery from an unclean election, and so also waits for out-of-sync replicas. */
     public static boolean afterUnclean(PartitionState s) {
-        return s != null && s.phase() == LOG_ALIGNMENT && s.previous() == ULE_RECOVERY;
+        return s != null && s.phase() == LOG_ALIGNMENT && s.origin() == UNCLEAN_ELECTION;
     }
 
     /** Why the alignment that runs, or failed, was begun; null when an ordinary error led to it. */
-    private static Phase kept(PartitionState s) {
+    private static Origin kept(PartitionState s) {
         if (recoversFailedAlignment(s)) {
             return UNSETTLED_RECOVER;
         }
         boolean aligning = s != null && (s.phase() == LOG_ALIGNMENT || s.phase() == FAILED);
-        return aligning && KEPT.contains(s.previous()) ? s.previous() : null;
+        return aligning && KEPT.contains(s.origin()) ? s.origin() : null;
     }
 
-    private static Phase previousOf(PartitionState s) {
+    /** The origin of a failure, a pause or a stop that interrupts this state. */
+    private static Origin interrupted(PartitionState s) {
         if (s == null) {
-            return STOPPED; // its run has not begun: what the log holds proves nothing
+            return START; // its run has not begun: what the log holds proves nothing
         }
-        if (kept(s) == STOPPED
+        if (kept(s) == START
                 || kept(s) == UNSETTLED_RECOVER
-                || (s.phase() == LOG_ALIGNMENT && kept(s) == ULE_RECOVERY)) {
+                || (s.phase() == LOG_ALIGNMENT && kept(s) == UNCLEAN_ELECTION)) {
             return kept(s);
         }
-        // states on the way somewhere keep what they came from
-        return s.phase() == PAUSING || s.phase() == PAUSED || s.phase() == STOPPING ? s.previous() : s.phase();
+        return switch (s.phase()) {
+            case LOG_ALIGNMENT -> ALIGNMENT;
+            case EPOCH_FENCING -> EPOCH_BUMP;
+            case ULE_RECOVERY -> UNCLEAN_ELECTION;
+            case MIRRORING -> FETCH;
+            case FAILED -> FAILURE;
+            case STOPPED -> START;
+            case PAUSING, PAUSED, STOPPING -> s.origin();
+        };
     }
 
     /** A failed alignment stays unsettled during a pause. Its error message tells it from an interrupted one. */
-    private static Phase pausedFrom(PartitionState s) {
-        Phase previous = previousOf(s);
-        return previous == FAILED && s.unsettled() ? LOG_ALIGNMENT : previous;
+    private static Origin pausedFrom(PartitionState s) {
+        Origin origin = interrupted(s);
+        return origin == FAILURE && s.unsettled() ? ALIGNMENT : origin;
     }
 
     private static Notice keptError(PartitionState s) {
@@ -409,13 +431,14 @@ public final class Lifecycle {
     }
 
     private static Decision go(
-            PartitionState s, Phase to, Phase previous, int attempt, Notice error, Effect... effects) {
+            PartitionState s, Phase to, Origin origin, int attempt, Notice error, Effect... effects) {
         Phase from = s == null ? null : s.phase();
         if (!legal(from, to)) {
             return new Illegal("no transition from " + (from == null ? "none" : from) + " to " + to);
         }
         int epoch = s == null ? 0 : s.stateEpoch();
         long recoveryIndex = s == null ? 0 : s.recoveryIndex();
-        return new Step(new PartitionState(to, epoch, previous, attempt, error, recoveryIndex), List.of(effects));
+        return new Step(
+                new PartitionState(to, epoch, origin, false, false, attempt, error, recoveryIndex), List.of(effects));
     }
 }

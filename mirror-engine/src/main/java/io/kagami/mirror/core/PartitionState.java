@@ -7,25 +7,25 @@ import io.kagami.protocol.status.Notice;
  *
  * @param phase actual state
  * @param stateEpoch grows by one with every accepted change; 0 before the first
- * @param previous for PAUSED and FAILED, the state before, which is LOG_ALIGNMENT if a failed alignment was paused.
- *     For LOG_ALIGNMENT and a state that interrupts it, its cause: STOPPED (a start), FAILED
- *     (a recover command) or ULE_RECOVERY (a failed recovery). For MIRRORING, non-null marks a recopy that has caught up. For
- *     EPOCH_FENCING, LOG_ALIGNMENT marks the end of a start or a recover command. Otherwise null
+ * @param origin what FAILED, a pause or a stop has interrupted, or why LOG_ALIGNMENT began; null in other phases and after an ordinary error
+ * @param recopied in MIRRORING: a recopy has caught up
+ * @param acceptsEpochJump in EPOCH_FENCING: the epoch bump ends the alignment of a start or a recover command
  * @param retryAttempt attempts so far; -1 = permanent failure
  * @param error of FAILED, of a pause that interrupted it, of the LOG_ALIGNMENT that retries it, and of a stop whose stored state was lost; else null
  * @param recoveryIndex metadata index of the last recover request that the partition applied; 0 if none
  */
 public record PartitionState(
-        Phase phase, int stateEpoch, Phase previous, int retryAttempt, Notice error, long recoveryIndex) {
-    /**
-     * As {@link #previous}: a retriable failure or a pause has interrupted the recover of an {@link #unsettled} partition. PAUSING is never a previous
-     * state otherwise. A field of its own would change the stored format.
-     */
-    static final Phase UNSETTLED_RECOVER = Phase.PAUSING;
-
-    /** The state of a partition that has applied no recover request. */
-    public PartitionState(Phase phase, int stateEpoch, Phase previous, int retryAttempt, Notice error) {
-        this(phase, stateEpoch, previous, retryAttempt, error, 0);
+        Phase phase,
+        int stateEpoch,
+        Origin origin,
+        boolean recopied,
+        boolean acceptsEpochJump,
+        int retryAttempt,
+        Notice error,
+        long recoveryIndex) {
+    /** A state with neither flag, of a partition that has applied no recover request. */
+    public PartitionState(Phase phase, int stateEpoch, Origin origin, int retryAttempt, Notice error) {
+        this(phase, stateEpoch, origin, false, false, retryAttempt, error, 0);
     }
 
     /** The error's sentences, or null. */
@@ -35,7 +35,15 @@ public record PartitionState(
 
     /** This state with the recover request at the given index marked as applied. The index never decreases. */
     public PartitionState recovered(long index) {
-        return new PartitionState(phase, stateEpoch, previous, retryAttempt, error, Math.max(recoveryIndex, index));
+        return new PartitionState(
+                phase,
+                stateEpoch,
+                origin,
+                recopied,
+                acceptsEpochJump,
+                retryAttempt,
+                error,
+                Math.max(recoveryIndex, index));
     }
 
     /**
@@ -47,7 +55,7 @@ public record PartitionState(
             case LOG_ALIGNMENT -> error == null;
             case ULE_RECOVERY -> true;
             case FAILED, PAUSING, PAUSED ->
-                previous == Phase.LOG_ALIGNMENT || previous == Phase.ULE_RECOVERY || previous == UNSETTLED_RECOVER;
+                origin == Origin.ALIGNMENT || origin == Origin.UNCLEAN_ELECTION || origin == Origin.UNSETTLED_RECOVER;
             case EPOCH_FENCING, MIRRORING, STOPPING, STOPPED -> false;
         };
     }

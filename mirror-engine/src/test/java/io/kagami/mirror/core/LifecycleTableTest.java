@@ -48,18 +48,20 @@ class LifecycleTableTest {
         return new PartitionState(phase, 5, null, 0, phase == FAILED ? BROKEN : null);
     }
 
-    private static PartitionState in(Phase phase, Phase previous, int attempt) {
-        return new PartitionState(phase, 5, previous, attempt, phase == FAILED ? BROKEN : null);
+    private static PartitionState in(Phase phase, Origin origin, int attempt) {
+        return new PartitionState(phase, 5, origin, attempt, phase == FAILED ? BROKEN : null);
     }
 
-    /** Every state a partition can be in, none included, with every previous state and attempt count that matters. */
+    /** Every state a partition can be in, none included, with every origin and attempt count that matters. */
     private static List<PartitionState> everyState() {
         List<PartitionState> states = new ArrayList<>();
         states.add(null);
+        states.add(new PartitionState(MIRRORING, 5, null, true, false, 0, null, 0));
+        states.add(new PartitionState(EPOCH_FENCING, 5, null, false, true, 0, null, 0));
         for (Phase phase : Phase.values()) {
-            List<Phase> previous = new ArrayList<>(Arrays.asList(Phase.values()));
-            previous.add(null);
-            for (Phase before : previous) {
+            List<Origin> origins = new ArrayList<>(Arrays.asList(Origin.values()));
+            origins.add(null);
+            for (Origin before : origins) {
                 for (int attempt : new int[] {-1, 0, 3}) {
                     states.add(in(phase, before, attempt));
                 }
@@ -170,7 +172,7 @@ class LifecycleTableTest {
     }
 
     private static void assertCell(String what, Phase from, Function<PartitionState, Decision> event, String expected) {
-        Phase before = from == PAUSED || from == FAILED ? MIRRORING : null;
+        Origin before = from == PAUSED || from == FAILED ? Origin.FETCH : null;
         Decision decision = event.apply(from == null ? null : in(from, before, from == FAILED ? 3 : 0));
         if (expected.equals("-")) {
             assertThat(decision).as(what).isInstanceOf(Illegal.class);
@@ -289,12 +291,18 @@ class LifecycleTableTest {
                 LOG_ALIGNMENT, LOG_ALIGNMENT,
                 EPOCH_FENCING, LOG_ALIGNMENT,
                 FAILED, FAILED);
+        Map<Phase, Origin> origins = Map.of(
+                MIRRORING, Origin.FETCH,
+                ULE_RECOVERY, Origin.UNCLEAN_ELECTION,
+                LOG_ALIGNMENT, Origin.ALIGNMENT,
+                EPOCH_FENCING, Origin.EPOCH_BUMP,
+                FAILED, Origin.FAILURE);
         resumesTo.forEach((before, after) -> {
             Step pausing = (Step) Lifecycle.onDesired(in(before), Desired.PAUSED, false, 10);
             assertThat(pausing.next().phase()).isEqualTo(PAUSING);
             Step paused = (Step) Lifecycle.onQuiet(pausing.next());
             assertThat(paused.next().phase()).isEqualTo(PAUSED);
-            assertThat(paused.next().previous()).isEqualTo(before);
+            assertThat(paused.next().origin()).isEqualTo(origins.get(before));
             Step resumed = (Step) Lifecycle.onDesired(paused.next(), Desired.MIRRORING, false, 10);
             assertThat(resumed.next().phase()).isEqualTo(after);
             if (before == FAILED) {
@@ -306,10 +314,10 @@ class LifecycleTableTest {
 
     @Test
     void theRetryCountIsNotConsumedByReEvaluation() {
-        Step step = (Step) Lifecycle.onDesired(in(FAILED, MIRRORING, 3), Desired.MIRRORING, false, 77);
-        assertThat(step.next()).isEqualTo(in(FAILED, MIRRORING, 3));
+        Step step = (Step) Lifecycle.onDesired(in(FAILED, Origin.FETCH, 3), Desired.MIRRORING, false, 77);
+        assertThat(step.next()).isEqualTo(in(FAILED, Origin.FETCH, 3));
         assertThat(step.effects()).containsExactly(new Effect.RetryAfter(77));
-        Step permanent = (Step) Lifecycle.onDesired(in(FAILED, MIRRORING, -1), Desired.MIRRORING, false, 77);
+        Step permanent = (Step) Lifecycle.onDesired(in(FAILED, Origin.FETCH, -1), Desired.MIRRORING, false, 77);
         assertThat(permanent.effects()).isEmpty();
     }
 
@@ -390,10 +398,17 @@ class LifecycleTableTest {
 
     @Test
     void anAttemptToMendAFailureMakesNoStopHarderOrEasier() {
-        for (Phase before :
-                new Phase[] {null, MIRRORING, EPOCH_FENCING, LOG_ALIGNMENT, ULE_RECOVERY, STOPPED, FAILED}) {
+        for (Origin before : new Origin[] {
+            null,
+            Origin.FETCH,
+            Origin.EPOCH_BUMP,
+            Origin.ALIGNMENT,
+            Origin.UNCLEAN_ELECTION,
+            Origin.START,
+            Origin.FAILURE
+        }) {
             PartitionState failed = in(FAILED, before, 3);
-            boolean unsettled = before == LOG_ALIGNMENT || before == ULE_RECOVERY;
+            boolean unsettled = before == Origin.ALIGNMENT || before == Origin.UNCLEAN_ELECTION;
             assertThat(failed.unsettled()).as("failed from " + before).isEqualTo(unsettled);
             for (Decision again : List.of(
                     Lifecycle.onRecover(failed, Desired.MIRRORING), Lifecycle.onRetryDue(failed, Desired.MIRRORING))) {
@@ -432,7 +447,7 @@ class LifecycleTableTest {
 
     @Test
     void theRecoverOfAFailedAlignmentStaysUnsettledOverRetriesAndPauses() {
-        PartitionState diverged = new PartitionState(FAILED, 1, LOG_ALIGNMENT, -1, BROKEN);
+        PartitionState diverged = new PartitionState(FAILED, 1, Origin.ALIGNMENT, -1, BROKEN);
         PartitionState recovering = next(Lifecycle.onRecover(diverged, Desired.MIRRORING));
         PartitionState failed = next(Lifecycle.onFailure(recovering, Failure.realign(CAUSE), RetryPolicy.DEFAULT, 0.5));
         assertThat(failed.unsettled()).isTrue();
@@ -446,8 +461,8 @@ class LifecycleTableTest {
                             next(Lifecycle.onDesired(paused, Desired.MIRRORING, false, 10))))
                     .isTrue();
             assertThat(next(Lifecycle.onFailure(interrupted, Failure.permanent(CAUSE), RetryPolicy.DEFAULT, 0.5))
-                            .previous())
-                    .isEqualTo(LOG_ALIGNMENT);
+                            .origin())
+                    .isEqualTo(Origin.ALIGNMENT);
         }
     }
 
@@ -467,7 +482,7 @@ class LifecycleTableTest {
 
     @Test
     void aPauseDoesNotSettleAFailedAlignment() {
-        PartitionState failed = in(FAILED, LOG_ALIGNMENT, -1);
+        PartitionState failed = in(FAILED, Origin.ALIGNMENT, -1);
 
         PartitionState paused = next(Lifecycle.onQuiet(next(Lifecycle.onDesired(failed, Desired.PAUSED, false, 10))));
 

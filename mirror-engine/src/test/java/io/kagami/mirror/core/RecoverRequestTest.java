@@ -37,7 +37,7 @@ class RecoverRequestTest {
     }
 
     private static PartitionState state(Phase phase) {
-        return new PartitionState(phase, 5, null, 0, null, 8);
+        return new PartitionState(phase, 5, null, 0, null).recovered(8);
     }
 
     @Test
@@ -49,6 +49,6 @@ class RecoverRequestTest {
     }
 
     private static PartitionState failedWith(Notice error) {
-        return new PartitionState(Phase.FAILED, 3, Phase.FAILED, 1, error);
+        return new PartitionState(Phase.FAILED, 3, Origin.FAILURE, 1, error);
     }
 }

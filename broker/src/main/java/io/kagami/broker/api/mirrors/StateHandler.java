@@ -3,6 +3,7 @@ package io.kagami.broker.api.mirrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.mirror.EncodedState;
 import io.kagami.broker.core.mirror.StoreRecords;
 import io.kagami.broker.core.mirror.StoredState;
 import io.kagami.broker.mirror.state.StateCalls.Rows;
@@ -100,7 +101,7 @@ public final class StateHandler {
                 stored.leaderEpoch(),
                 state.stateEpoch(),
                 state.phase().value(),
-                state.previous() == null ? -1 : state.previous().value(),
+                EncodedState.of(state).previousValue(),
                 state.retryAttempt(),
                 state.errorMessage());
     }
@@ -114,12 +115,14 @@ public final class StateHandler {
                         throw new IllegalArgumentException(
                                 "a state update requires a valid leader epoch, not " + state.leaderEpoch());
                     }
-                    PartitionState next = new PartitionState(
-                            phase(state.state()),
-                            state.stateEpoch(),
-                            state.previousState() < 0 ? null : phase(state.previousState()),
-                            state.retryAttempt(),
-                            StoreRecords.uncoded(state.errorMessage()));
+                    PartitionState next = new EncodedState(
+                                    phase(state.state()),
+                                    state.stateEpoch(),
+                                    state.previousState() < 0 ? null : phase(state.previousState()),
+                                    state.retryAttempt(),
+                                    StoreRecords.uncoded(state.errorMessage()),
+                                    0)
+                            .decode();
                     return states.propose(
                                     new MirrorPartition(
                                             request.mirror(),

@@ -89,7 +89,7 @@ public final class StoreRecords {
                 .int32(state.stateEpoch())
                 .string(coded ? error.code() : state.errorMessage())
                 .int16(state.retryAttempt())
-                .int8(state.previous() == null ? -1 : state.previous().value());
+                .int8(EncodedState.of(state).previousValue());
         if (recovered) {
             out.int64(state.recoveryIndex());
         }
@@ -211,7 +211,7 @@ public final class StoreRecords {
             Notice error = version >= CODED_STATE_VERSION ? new Notice(text, in.strings()) : uncoded(text);
             Phase before = previous == -1 ? null : Phase.of(previous);
             return new StoredState(
-                    new PartitionState(phase, stateEpoch, before, attempt, error, recoveryIndex), leaderEpoch);
+                    new EncodedState(phase, stateEpoch, before, attempt, error, recoveryIndex).decode(), leaderEpoch);
         });
     }
 
@@ -229,7 +229,9 @@ public final class StoreRecords {
         return new PartitionState(
                 state.phase(),
                 stateEpoch,
-                state.previous(),
+                state.origin(),
+                state.recopied(),
+                state.acceptsEpochJump(),
                 Math.max(-1, Math.min(state.retryAttempt(), Short.MAX_VALUE)),
                 error == null ? null : error.map(text -> text.substring(0, Math.min(text.length(), ERROR_CHARS_MAX))),
                 state.recoveryIndex());

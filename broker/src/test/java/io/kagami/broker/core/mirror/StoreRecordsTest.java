@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -31,7 +30,8 @@ class StoreRecordsTest {
                         Arbitraries.strings().ofMaxLength(50).injectNull(0.3),
                         Arbitraries.integers())
                 .as((phase, epoch, previous, attempt, error, leaderEpoch) -> new StoredState(
-                        new PartitionState(phase, epoch, previous, attempt, StoreRecords.uncoded(clean(error))),
+                        new EncodedState(phase, epoch, previous, attempt, StoreRecords.uncoded(clean(error)), 0)
+                                .decode(),
                         leaderEpoch));
     }
 

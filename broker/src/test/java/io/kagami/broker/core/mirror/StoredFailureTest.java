@@ -3,6 +3,7 @@ package io.kagami.broker.core.mirror;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.status.Notice;
@@ -29,7 +30,7 @@ class StoredFailureTest {
                         new HashMap<>(),
                         new HashMap<>())
                 .begin();
-        PartitionState failed = new PartitionState(Phase.FAILED, 0, Phase.FAILED, 1, error);
+        PartitionState failed = new PartitionState(Phase.FAILED, 0, Origin.FAILURE, 1, error);
         PartitionState accepted = batch.propose(new StoreKey.OfState("m", Uuid.ONE_UUID, 1, 0), failed, 3, 0, codes);
         byte[] value = batch.rows().get(0).value();
         assertThat(read(value)).isEqualTo(accepted);
