@@ -72,7 +72,7 @@ class MirrorMutantsTest {
                             "mirror/fetch/FetchResponseHandler",
                             "part.isWriting() && !part.tail().startedOn(from.connection())"),
                     edit("mirror/fetch/TailCheck", "!probe.canCompare(part.id(), at, part.sourceStart())", "true"),
-                    never("broker/partition/LocalPartition", "log.view().endOffset() != expectedEndOffset"),
+                    never("broker/partition/MirrorWrites", "log.view().endOffset() != expectedEndOffset"),
                     never("log/SegmentedLog", "base < next")),
             mutant(
                     "batch epochs are not compared with the leader's",
@@ -120,7 +120,7 @@ class MirrorMutantsTest {
                     "a failed partition continues without alignment",
                     Invariant.MIRROR_STATES,
                     swarm(Event.REFUSAL, Event.UNCLEAN_ELECTION, Event.RECOVER, Event.PAUSE, Event.RESUME),
-                    edit("mirror/core/Lifecycle", "s.previous() == MIRRORING ?", "true ?")),
+                    edit("mirror/core/Lifecycle", "s.origin() == FETCH ?", "true ?")),
             mutant(
                     "the cluster id is checked only once",
                     Invariant.IDENTICAL_BATCHES,
