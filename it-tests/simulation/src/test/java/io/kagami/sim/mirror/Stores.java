@@ -9,6 +9,7 @@ import io.kagami.broker.core.mirror.StoreKey;
 import io.kagami.broker.core.mirror.StoreRecords;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.Origin;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.Receipt;
@@ -187,7 +188,7 @@ public final class Stores {
             if (before != null && before.phase() != after.phase() && before.stateEpoch() + 1 == after.stateEpoch()) {
                 boolean unaligned = after.phase() == Phase.MIRRORING
                         && before.phase() == Phase.FAILED
-                        && before.previous() != Phase.MIRRORING;
+                        && before.origin() != Origin.FETCH;
                 auditor.require(
                         !unaligned
                                 && List.of(ENTERED_FROM.get(after.phase()).split(" "))
