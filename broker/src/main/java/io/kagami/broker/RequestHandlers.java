@@ -94,7 +94,8 @@ final class RequestHandlers {
             HungDisks hungDisks) {}
 
     /** The parts behind the handlers. The caller starts the scrub's schedule. */
-    record Services(GroupApis coordinators, BrokerMirrors mirrors, Repairs repairs, ScrubLoop scrub, ClusterScrub scrubs) {}
+    record Services(
+            GroupApis coordinators, BrokerMirrors mirrors, Repairs repairs, ScrubLoop scrub, ClusterScrub scrubs) {}
 
     /** The handlers of the client listeners and of the controller listener. */
     record Wired(Handler clients, Handler controller, Services services) {}
