@@ -19,7 +19,7 @@ import io.kagami.broker.net.ConnectionLimits;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.clean.Compactor;
-import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.client.AdvertisedHosts;

@@ -57,7 +57,7 @@ import io.kagami.log.LogDirectories;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.WatchedDisk;
-import io.kagami.mirror.ConfigAdmission;
+import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.platform.Platform;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;

@@ -1,5 +1,6 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.loop.Windows;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.Collections;

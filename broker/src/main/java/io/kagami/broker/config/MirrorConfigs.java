@@ -1,7 +1,7 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.cluster.Cluster;
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.MirrorError;

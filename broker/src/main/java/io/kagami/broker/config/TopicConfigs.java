@@ -2,7 +2,7 @@ package io.kagami.broker.config;
 
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.log.LogOptions;
-import io.kagami.mirror.core.ConfigRules;
+import io.kagami.mirror.core.config.ConfigRules;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;

@@ -1,6 +1,6 @@
 package io.kagami.broker.coordinator;
 
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

@@ -10,7 +10,7 @@ import io.kagami.broker.repair.Repairs;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.log.LogDirectory;
-import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.security.CertificateExpiry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;

@@ -2,7 +2,7 @@ package io.kagami.broker.metrics;
 
 import io.kagami.broker.repair.Repairs;
 import io.kagami.broker.scrub.ScrubStatus;
-import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.protocol.status.NodeScrub;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;

@@ -1,6 +1,6 @@
 package io.kagami.broker.api;
 
-import io.kagami.mirror.ConfigAdmission;
+import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.security.SecurityPolicy;
 import java.nio.file.Path;

@@ -1,6 +1,6 @@
 package io.kagami.broker.config;
 
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.protocol.security.SecurityKeys;
 import java.util.List;
 import java.util.Locale;

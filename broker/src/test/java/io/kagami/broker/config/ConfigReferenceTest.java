@@ -2,7 +2,7 @@ package io.kagami.broker.config;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.config.MirrorKey;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

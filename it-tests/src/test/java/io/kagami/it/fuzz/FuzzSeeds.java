@@ -1,6 +1,6 @@
 package io.kagami.it.fuzz;
 
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.protocol.Api;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.Messages;

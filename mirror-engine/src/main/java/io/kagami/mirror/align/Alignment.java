@@ -3,7 +3,7 @@ package io.kagami.mirror.align;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
-import io.kagami.mirror.core.ConfigRules;
+import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;

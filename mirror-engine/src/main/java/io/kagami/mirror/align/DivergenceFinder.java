@@ -2,8 +2,8 @@ package io.kagami.mirror.align;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.CutSearch;
-import io.kagami.mirror.core.CutSearch.Step;
+import io.kagami.mirror.core.align.CutSearch;
+import io.kagami.mirror.core.align.CutSearch.Step;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.TailSearch;
 import io.kagami.mirror.ports.LocalPartitions.Position;

@@ -2,9 +2,9 @@ package io.kagami.mirror.align;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.LedgerEntry;
-import io.kagami.mirror.core.LedgerEntry.Kind;
-import io.kagami.mirror.core.Salvaged;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry.Kind;
+import io.kagami.mirror.core.align.Salvaged;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.Printable;

@@ -4,7 +4,7 @@ import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
-import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LossLedger.Wait;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.forward.ForwardCommand;
 import io.kagami.mirror.coordinator.forward.ForwardReport;

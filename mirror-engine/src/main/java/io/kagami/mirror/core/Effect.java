@@ -20,7 +20,7 @@ public sealed interface Effect {
     /** As {@link StopFetch}, then wait for the append in flight; ends in {@link Lifecycle#onQuiet}. */
     record Quiesce() implements Effect {}
 
-    /** Run the {@link StopSequence}; ends in {@link Lifecycle#onHandedOver}. */
+    /** Run the {@code StopSequence}; ends in {@link Lifecycle#onHandedOver}. */
     record HandOver() implements Effect {}
 
     /** Nothing of the mirror may append any more and clients may. */

@@ -1,6 +1,6 @@
 package io.kagami.mirror.fetch;
 
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.protocol.client.Reply;
 
 /** Charges fetch responses to the memory budget, and counts those not yet appended. Used on the mirror's loop only. */

@@ -1,7 +1,7 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalPartitions.Position;

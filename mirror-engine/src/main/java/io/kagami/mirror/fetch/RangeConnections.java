@@ -1,7 +1,7 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.LinkWindow;
+import io.kagami.mirror.core.fetch.LinkWindow;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.admin.MetadataCalls;

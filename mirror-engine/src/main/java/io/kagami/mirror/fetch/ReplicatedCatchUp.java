@@ -1,6 +1,6 @@
 package io.kagami.mirror.fetch;
 
-import io.kagami.mirror.Moment;
+import io.kagami.mirror.loop.Moment;
 
 /**
  * When the committed log last had every record of the source. The leader's log can stay caught up while a follower holds the high watermark back, and

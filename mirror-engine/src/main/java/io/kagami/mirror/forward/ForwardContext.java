@@ -1,6 +1,6 @@
 package io.kagami.mirror.forward;
 
-import io.kagami.mirror.Flow;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.WriteLease;
 import io.kagami.mirror.fetch.PartitionFetch;

@@ -5,7 +5,7 @@ import io.kagami.log.core.ProducerAlias;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;

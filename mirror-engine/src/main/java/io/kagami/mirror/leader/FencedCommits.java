@@ -1,7 +1,7 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.core.GroupRules;
+import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;

@@ -1,11 +1,11 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.mirror.LagMeters;
+import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.Progress;
-import io.kagami.mirror.core.Stall;
+import io.kagami.mirror.core.stop.Progress;
+import io.kagami.mirror.core.lag.Stall;
 import io.kagami.mirror.fetch.PartitionFetch;
 import io.kagami.mirror.fetch.SessionMeasurement;
 import io.kagami.mirror.ports.MirrorPartition;

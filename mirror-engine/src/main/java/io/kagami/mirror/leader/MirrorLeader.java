@@ -1,9 +1,9 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.Windows;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.align.Alignment;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;

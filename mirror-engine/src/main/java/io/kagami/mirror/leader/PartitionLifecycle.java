@@ -2,7 +2,7 @@ package io.kagami.mirror.leader;
 
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.Alignment;
 import io.kagami.mirror.align.AlignmentOwner;
@@ -16,7 +16,7 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
-import io.kagami.mirror.core.Stall;
+import io.kagami.mirror.core.lag.Stall;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.fetch.FetchPipeline;

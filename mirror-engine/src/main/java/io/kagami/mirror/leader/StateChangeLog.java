@@ -1,7 +1,7 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;

@@ -2,7 +2,7 @@ package io.kagami.mirror.leader;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.PartitionState;
-import io.kagami.mirror.core.StopFigures;
+import io.kagami.mirror.core.stop.StopFigures;
 import io.kagami.mirror.fetch.PartitionFetch;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;

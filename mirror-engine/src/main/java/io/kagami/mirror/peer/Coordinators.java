@@ -1,6 +1,6 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

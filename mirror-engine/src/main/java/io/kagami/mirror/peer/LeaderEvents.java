@@ -1,6 +1,6 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.Batcher;
+import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.status.FinalLog;

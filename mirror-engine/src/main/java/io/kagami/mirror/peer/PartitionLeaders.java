@@ -1,10 +1,10 @@
 package io.kagami.mirror.peer;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.Moment;
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Moment;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.Windows;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.peer.LeaderCalls.Commit;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.core.PushCost;
-import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.push.PushCost;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PushStatus;

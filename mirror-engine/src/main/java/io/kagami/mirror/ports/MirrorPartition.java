@@ -1,8 +1,8 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.core.LedgerEntry;
-import io.kagami.mirror.core.LedgerEntry.Kind;
-import io.kagami.mirror.core.Salvaged;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry.Kind;
+import io.kagami.mirror.core.align.Salvaged;
 import org.apache.kafka.common.Uuid;
 
 /** Names one mirror partition on this side; {@code topicId} is the local topic's id. */

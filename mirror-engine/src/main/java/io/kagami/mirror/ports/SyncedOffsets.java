@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The source's committed offsets as each mirror last read them, encoded by {@link io.kagami.mirror.core.SyncedOffset}. They survive a restart.
+ * The source's committed offsets as each mirror last read them, encoded by {@link io.kagami.mirror.core.group.SyncedOffset}. They survive a restart.
  * Any thread, nothing blocks.
  */
 public interface SyncedOffsets {

@@ -1,7 +1,7 @@
 package io.kagami.mirror.push;
 
 import io.kagami.log.core.BatchHeader;
-import io.kagami.mirror.Halt;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;

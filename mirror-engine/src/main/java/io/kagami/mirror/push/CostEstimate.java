@@ -1,7 +1,7 @@
 package io.kagami.mirror.push;
 
-import io.kagami.mirror.core.PushCost;
-import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.push.PushCost;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import java.nio.ByteBuffer;
 import java.util.LongSummaryStatistics;

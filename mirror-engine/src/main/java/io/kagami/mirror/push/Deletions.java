@@ -2,8 +2,8 @@ package io.kagami.mirror.push;
 
 import io.kagami.log.LogSlice;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.DestinationConfigs;
-import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.TargetLog;

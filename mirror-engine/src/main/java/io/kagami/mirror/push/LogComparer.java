@@ -2,8 +2,8 @@ package io.kagami.mirror.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.Flow;
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.RecordComparison.Result;

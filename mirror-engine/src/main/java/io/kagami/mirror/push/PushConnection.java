@@ -1,7 +1,7 @@
 package io.kagami.mirror.push;
 
-import io.kagami.mirror.Halt;
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.ProduceCall;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.push;
 
-import io.kagami.mirror.Flow;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.WriteLease;
-import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;

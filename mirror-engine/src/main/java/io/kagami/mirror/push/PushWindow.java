@@ -1,7 +1,7 @@
 package io.kagami.mirror.push;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.push.ChunkEncoder.Chunk;

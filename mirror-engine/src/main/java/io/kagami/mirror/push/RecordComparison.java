@@ -2,7 +2,7 @@ package io.kagami.mirror.push;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
-import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordCursor;
 import io.kagami.protocol.status.Notice;

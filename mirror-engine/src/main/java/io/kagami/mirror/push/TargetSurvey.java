@@ -3,10 +3,10 @@ package io.kagami.mirror.push;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.BatchHeader;
-import io.kagami.mirror.core.LedgerEntry;
-import io.kagami.mirror.core.Push;
-import io.kagami.mirror.core.PushCost;
-import io.kagami.mirror.core.PushProgress;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushCost;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.peer.PushCalls.SalvageStep;
 import io.kagami.mirror.peer.PushCalls.Survey;

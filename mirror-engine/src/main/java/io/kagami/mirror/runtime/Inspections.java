@@ -1,8 +1,8 @@
 package io.kagami.mirror.runtime;
 
-import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorLoop;
+import io.kagami.mirror.loop.MirrorLoop;
 import io.kagami.mirror.coordinator.inspect.StartPlan;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.peer.PushCalls;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.runtime;
 
-import io.kagami.mirror.MirrorExecutor;
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.OpenRequests;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Reflection;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.runtime;
 
-import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.MirrorConfig;
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.leader.MirrorLeader;
 import io.kagami.mirror.leader.SourceRefresh;

@@ -1,14 +1,14 @@
 package io.kagami.mirror.runtime;
 
-import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorEngine;
-import io.kagami.mirror.MirrorLoop;
-import io.kagami.mirror.MirrorMeters;
+import io.kagami.mirror.loop.MirrorLoop;
+import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.MirrorSpec;
-import io.kagami.mirror.Settings;
-import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.config.Settings;
+import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;

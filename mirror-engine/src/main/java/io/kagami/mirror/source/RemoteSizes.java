@@ -1,7 +1,7 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.EffectiveConfigs;
+import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.source.SourceSizes.Sizes;
 import io.kagami.protocol.client.admin.OffsetQuery;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.EffectiveConfigs;
-import io.kagami.mirror.core.StartOffsets;
+import io.kagami.mirror.core.config.EffectiveConfigs;
+import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;

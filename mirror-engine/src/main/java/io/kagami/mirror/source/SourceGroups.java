@@ -1,9 +1,9 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.Windows;
-import io.kagami.mirror.core.GroupRules.There;
+import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.LongNames;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.Windows;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.LogCalls;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.status.TargetLog;

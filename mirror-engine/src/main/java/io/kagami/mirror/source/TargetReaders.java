@@ -1,8 +1,8 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.Stages;
-import io.kagami.mirror.core.TargetMemory.GroupPartition;
-import io.kagami.mirror.core.TargetMemory.SavedOffset;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
+import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.status.FailoverLoss;
 import java.util.List;

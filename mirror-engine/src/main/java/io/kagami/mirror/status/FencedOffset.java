@@ -1,7 +1,7 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.core.GroupRules;
-import io.kagami.mirror.core.GroupRules.There;
+import io.kagami.mirror.core.group.GroupRules;
+import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.core.GroupRules;
+import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.core.DestinationConfigs;
+import io.kagami.mirror.core.config.DestinationConfigs;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 

@@ -1,8 +1,8 @@
 package io.kagami.mirror.sync;
 
-import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorMeters;
+import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.acl.AccessComparison;
 import io.kagami.mirror.core.acl.AclPlan;

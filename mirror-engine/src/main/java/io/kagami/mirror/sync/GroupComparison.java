@@ -2,10 +2,10 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.GroupDifference;
-import io.kagami.mirror.core.GroupRules;
-import io.kagami.mirror.core.StartOffsets;
-import io.kagami.mirror.core.SyncedOffset;
+import io.kagami.mirror.core.group.GroupDifference;
+import io.kagami.mirror.core.group.GroupRules;
+import io.kagami.mirror.core.start.StartOffsets;
+import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.sync;
 
-import io.kagami.mirror.Flow;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.LocalCluster;

@@ -2,9 +2,9 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.GroupRules;
-import io.kagami.mirror.core.GroupRules.There;
-import io.kagami.mirror.core.SyncedOffset;
+import io.kagami.mirror.core.group.GroupRules;
+import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;

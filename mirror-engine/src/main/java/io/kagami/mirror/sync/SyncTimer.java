@@ -1,7 +1,7 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.SyncNotes;

@@ -1,11 +1,11 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.ConfigRules.Action;
-import io.kagami.mirror.core.ConfigRules.Change;
-import io.kagami.mirror.core.DestinationConfigs;
-import io.kagami.mirror.core.EffectiveConfigs;
-import io.kagami.mirror.core.RetentionRules;
+import io.kagami.mirror.core.config.ConfigRules.Action;
+import io.kagami.mirror.core.config.ConfigRules.Change;
+import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.EffectiveConfigs;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;

@@ -1,5 +1,10 @@
 package io.kagami.mirror.core;
 
+import io.kagami.mirror.core.group.GroupDifference;
+import io.kagami.mirror.core.lag.Stall;
+import io.kagami.mirror.core.fetch.SourceMark;
+import io.kagami.mirror.core.fetch.BatchRules;
+import io.kagami.mirror.core.fetch.FetchPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 

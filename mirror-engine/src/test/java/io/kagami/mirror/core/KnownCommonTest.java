@@ -1,5 +1,6 @@
 package io.kagami.mirror.core;
 
+import io.kagami.mirror.core.align.CutSearch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.KnownCommon.Memory;

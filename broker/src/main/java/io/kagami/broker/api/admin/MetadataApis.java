@@ -2,7 +2,7 @@ package io.kagami.broker.api.admin;
 
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
-import io.kagami.mirror.ConfigAdmission;
+import io.kagami.mirror.config.admission.ConfigAdmission;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import org.apache.kafka.common.protocol.ApiKeys;

@@ -7,7 +7,7 @@ import static org.apache.kafka.common.acl.AclOperation.CREATE;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
 
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.protocol.MirrorMessages.CreateClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorRequest;

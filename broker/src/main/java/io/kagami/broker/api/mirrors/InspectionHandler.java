@@ -5,7 +5,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.QuorumHealth;
 import io.kagami.broker.core.cluster.ClusterRules;
 import io.kagami.broker.core.replication.FullDisks;
-import io.kagami.mirror.ConfigAdmission;
+import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;

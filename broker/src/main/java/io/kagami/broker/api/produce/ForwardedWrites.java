@@ -8,7 +8,7 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.platform.Platform;

@@ -3,7 +3,7 @@ package io.kagami.broker.api.security;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.net.Session;
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.AcknowledgeMirrorLedgerResponse;

@@ -1,6 +1,6 @@
 package io.kagami.broker.core.cluster;
 
-import io.kagami.mirror.core.CopyBack;
+import io.kagami.mirror.core.align.CopyBack;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

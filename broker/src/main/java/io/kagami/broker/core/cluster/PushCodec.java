@@ -1,14 +1,14 @@
 package io.kagami.broker.core.cluster;
 
-import io.kagami.mirror.core.CopyBack;
-import io.kagami.mirror.core.Push;
-import io.kagami.mirror.core.PushProgress;
-import io.kagami.mirror.core.TargetConfigs;
-import io.kagami.mirror.core.TargetMemory;
-import io.kagami.mirror.core.TargetMemory.GroupPartition;
-import io.kagami.mirror.core.TargetMemory.Recreation;
-import io.kagami.mirror.core.TargetMemory.SavedOffset;
-import io.kagami.mirror.core.TargetMemory.SeenOffset;
+import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.config.TargetConfigs;
+import io.kagami.mirror.core.push.TargetMemory;
+import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
+import io.kagami.mirror.core.push.TargetMemory.Recreation;
+import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
+import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
 import io.kagami.protocol.status.Notice;
 import java.util.HashMap;
 import java.util.List;

@@ -7,7 +7,7 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
 import io.kagami.broker.core.group.Deadlines.Kind;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.shard.Allowance;
-import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;

@@ -3,7 +3,7 @@ package io.kagami.broker.core.group;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.config.MirrorConfig;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;

@@ -2,8 +2,8 @@ package io.kagami.broker.core.mirror;
 
 import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.core.LagClock;
-import io.kagami.mirror.core.LagSample;
+import io.kagami.mirror.core.lag.LagClock;
+import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import java.util.LinkedHashMap;

@@ -1,6 +1,6 @@
 package io.kagami.broker.mirror.ledger;
 
-import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;

@@ -6,7 +6,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
-import io.kagami.mirror.core.Receipt.AbortedTransaction;
+import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -11,7 +11,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.VisibilityCheck.Outcomes;
+import io.kagami.mirror.core.verify.VisibilityCheck.Outcomes;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;

@@ -13,7 +13,7 @@ import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.MirrorRecord.SourcePinned;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.net.Session;
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.protocol.Api;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorResource;

@@ -9,7 +9,7 @@ import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.core.cluster.MirrorRecord.DesiredSet;
 import io.kagami.broker.net.Session;
-import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Cuts;

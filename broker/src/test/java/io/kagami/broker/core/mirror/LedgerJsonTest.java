@@ -2,9 +2,9 @@ package io.kagami.broker.core.mirror;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.LeftOut;
-import io.kagami.mirror.core.Receipt;
-import io.kagami.mirror.core.Receipt.PartitionReceipt;
+import io.kagami.mirror.core.start.LeftOut;
+import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;

@@ -15,7 +15,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
 import io.kagami.broker.core.security.AclBatches;
 import io.kagami.broker.core.security.Authorizer;
-import io.kagami.mirror.AclRules;
+import io.kagami.mirror.config.AclRules;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.acl.AccessComparison;
 import io.kagami.mirror.core.acl.AclPlan;

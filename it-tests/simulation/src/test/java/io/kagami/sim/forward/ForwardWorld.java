@@ -6,7 +6,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding.Stage;
-import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.sim.Seeds;
 import io.kagami.sim.fault.Health;

@@ -4,7 +4,7 @@ import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.GroupRules.There;
+import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.LedgerEntry;
-import io.kagami.mirror.core.LedgerEntry.Kind;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages;

@@ -6,10 +6,10 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.mirror.core.GroupDifference;
+import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.Receipt;
-import io.kagami.mirror.core.Receipt.GroupReceipt;
+import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.MirrorHealth;

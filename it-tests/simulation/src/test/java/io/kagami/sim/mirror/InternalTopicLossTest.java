@@ -3,7 +3,7 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.sim.world.NodeFiles;
 import org.apache.kafka.common.TopicPartition;

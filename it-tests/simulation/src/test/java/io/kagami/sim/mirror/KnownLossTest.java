@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.ReceiptText;
+import io.kagami.mirror.core.stop.ReceiptText;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;

@@ -3,7 +3,7 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.EngineOptions;
+import io.kagami.mirror.config.EngineOptions;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.source.SourceLog;

@@ -6,7 +6,7 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.ReceiptText;
+import io.kagami.mirror.core.stop.ReceiptText;
 import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;

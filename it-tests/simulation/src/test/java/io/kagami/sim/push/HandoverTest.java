@@ -10,7 +10,7 @@ import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;

@@ -38,7 +38,7 @@ class PushMutantsTest {
                     Invariant.COMPLETE_HANDOVER,
                     HandoverTest::writeDuringHandover,
                     Mutant.edit(
-                            "mirror/core/Push",
+                            "mirror/core/push/Push",
                             "return this == CLOSED || this == RESTORING || this == HANDED_OVER;",
                             "return this == HANDED_OVER;")));
 

@@ -2,9 +2,9 @@ package io.kagami.sim.push;
 
 import static io.kagami.sim.mirror.Operator.ok;
 
-import io.kagami.mirror.core.GroupRules.There;
-import io.kagami.mirror.core.LedgerEntry;
-import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;

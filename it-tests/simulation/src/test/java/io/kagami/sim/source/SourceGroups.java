@@ -1,6 +1,6 @@
 package io.kagami.sim.source;
 
-import io.kagami.mirror.core.GroupRules.There;
+import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.ports.LocalGroups.At;
 import java.util.Comparator;
 import java.util.HashMap;

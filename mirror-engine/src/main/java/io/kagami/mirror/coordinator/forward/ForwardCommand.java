@@ -2,9 +2,9 @@ package io.kagami.mirror.coordinator.forward;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.Flow;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.Forwarding.Stage;

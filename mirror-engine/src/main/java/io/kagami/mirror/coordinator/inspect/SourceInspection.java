@@ -1,7 +1,7 @@
 package io.kagami.mirror.coordinator.inspect;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.core.TopicSelector;

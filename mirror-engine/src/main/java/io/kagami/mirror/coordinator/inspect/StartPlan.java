@@ -1,14 +1,14 @@
 package io.kagami.mirror.coordinator.inspect;
 
-import io.kagami.mirror.MirrorConfig;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.coordinator.start.ExistingTopicCheck;
 import io.kagami.mirror.coordinator.start.TopicStarter;
-import io.kagami.mirror.core.DestinationConfigs;
-import io.kagami.mirror.core.EffectiveConfigs;
+import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;

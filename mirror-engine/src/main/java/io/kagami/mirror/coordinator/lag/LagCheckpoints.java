@@ -2,8 +2,8 @@ package io.kagami.mirror.coordinator.lag;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.LagClock;
-import io.kagami.mirror.core.LagSample;
+import io.kagami.mirror.core.lag.LagClock;
+import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;

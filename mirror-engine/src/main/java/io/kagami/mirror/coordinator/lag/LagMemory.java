@@ -1,12 +1,12 @@
 package io.kagami.mirror.coordinator.lag;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.LagSample;
+import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.Receipt;
-import io.kagami.mirror.core.StopFigures;
+import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.core.stop.StopFigures;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;

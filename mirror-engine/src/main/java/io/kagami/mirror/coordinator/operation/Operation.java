@@ -1,8 +1,8 @@
 package io.kagami.mirror.coordinator.operation;
 
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;

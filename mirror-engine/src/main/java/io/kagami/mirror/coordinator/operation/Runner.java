@@ -1,7 +1,7 @@
 package io.kagami.mirror.coordinator.operation;
 
-import io.kagami.mirror.Flow;
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.protocol.Causes;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;

@@ -1,6 +1,6 @@
 package io.kagami.mirror.coordinator.push;
 
-import io.kagami.mirror.Stages;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.acl.AccessComparison;
 import io.kagami.mirror.core.acl.AclScope;

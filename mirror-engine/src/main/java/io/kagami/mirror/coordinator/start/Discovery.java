@@ -1,8 +1,8 @@
 package io.kagami.mirror.coordinator.start;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.MirrorExecutor;
-import io.kagami.mirror.MirrorKey;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.RetryPolicy;

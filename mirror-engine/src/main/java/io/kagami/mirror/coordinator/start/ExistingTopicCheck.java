@@ -5,7 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
-import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;

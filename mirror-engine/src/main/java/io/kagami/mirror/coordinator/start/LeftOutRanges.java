@@ -3,7 +3,7 @@ package io.kagami.mirror.coordinator.start;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Lifecycle;
-import io.kagami.mirror.core.StartOffsets;
+import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.PartitionStatus;

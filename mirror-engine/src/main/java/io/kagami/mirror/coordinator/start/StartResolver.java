@@ -2,10 +2,10 @@ package io.kagami.mirror.coordinator.start;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.DiscoveredTopics;
-import io.kagami.mirror.core.LeftOut;
-import io.kagami.mirror.core.StartOffsets;
-import io.kagami.mirror.core.StartPosition;
+import io.kagami.mirror.core.start.DiscoveredTopics;
+import io.kagami.mirror.core.start.LeftOut;
+import io.kagami.mirror.core.start.StartOffsets;
+import io.kagami.mirror.core.start.StartPosition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.source.SourceCluster;

@@ -3,7 +3,7 @@ package io.kagami.mirror.coordinator.start;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
-import io.kagami.mirror.core.DiscoveredTopics;
+import io.kagami.mirror.core.start.DiscoveredTopics;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Permit;

@@ -3,7 +3,7 @@ package io.kagami.mirror.coordinator.stop;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.stop.SourceGrowth.Growth;
-import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceMirrors;

@@ -3,7 +3,7 @@ package io.kagami.mirror.coordinator.stop;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
-import io.kagami.mirror.core.StopFigures;
+import io.kagami.mirror.core.stop.StopFigures;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.OffsetLookup.Request;

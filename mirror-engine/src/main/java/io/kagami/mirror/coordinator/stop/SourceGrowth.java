@@ -1,6 +1,6 @@
 package io.kagami.mirror.coordinator.stop;
 
-import io.kagami.mirror.core.Receipt;
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;

@@ -3,7 +3,7 @@ package io.kagami.mirror.core.role;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Stop;
 import io.kagami.mirror.core.role.TopicRole.Trigger;

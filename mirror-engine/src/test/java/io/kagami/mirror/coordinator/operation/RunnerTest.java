@@ -2,7 +2,7 @@ package io.kagami.mirror.coordinator.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.MirrorExecutor;
+import io.kagami.mirror.loop.MirrorExecutor;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.Push;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.role.TopicRole.Forwarded;
 import io.kagami.mirror.core.role.TopicRole.HandingOver;
 import io.kagami.mirror.core.role.TopicRole.Mirrored;

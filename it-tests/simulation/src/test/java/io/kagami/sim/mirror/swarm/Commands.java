@@ -1,7 +1,7 @@
 package io.kagami.sim.mirror.swarm;
 
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.mirror.core.ConfigRules;
+import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

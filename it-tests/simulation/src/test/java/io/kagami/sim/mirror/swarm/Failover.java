@@ -1,7 +1,7 @@
 package io.kagami.sim.mirror.swarm;
 
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

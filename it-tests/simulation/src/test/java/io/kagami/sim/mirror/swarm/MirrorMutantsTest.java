@@ -19,8 +19,8 @@ class MirrorMutantsTest {
                     "a range is taken as proof of a hole before it",
                     Invariant.NO_SILENT_GAP,
                     swarm(Event.BACKLOG),
-                    never("mirror/core/RangePlan", "first.span().startOffset() > logEndOffset"),
-                    edit("mirror/core/BatchSpan", "logEndOffset == requested", "logEndOffset <= requested")),
+                    never("mirror/core/fetch/RangePlan", "first.span().startOffset() > logEndOffset"),
+                    edit("mirror/core/fetch/BatchSpan", "logEndOffset == requested", "logEndOffset <= requested")),
             mutant(
                     "an empty throttled response counts as a measurement",
                     Invariant.HONEST_LAG,
@@ -36,7 +36,7 @@ class MirrorMutantsTest {
                     "a drain ignores the lag",
                     Invariant.COMPLETE_DRAIN,
                     Scenario.FAILOVER_WITH_A_BACKLOG::run,
-                    never("mirror/core/Drain", "lag > 0")),
+                    never("mirror/core/stop/Drain", "lag > 0")),
             mutant(
                     "the check ignores the lag",
                     Invariant.READINESS,
@@ -79,11 +79,11 @@ class MirrorMutantsTest {
                     Invariant.IDENTICAL_BATCHES,
                     Scenario.FALSE_EPOCHS::run,
                     never("log/SegmentedLog", "BatchHeader.leaderEpoch(batches, at) > leaderEpoch"),
-                    never("mirror/core/BatchRules", "walk.maxEpoch() > facts.metadataEpoch()"),
-                    never("mirror/core/BatchRules", "fence.action() == Action.FAIL"),
-                    never("mirror/core/BatchRules", "fence.action() == Action.FENCE"),
+                    never("mirror/core/fetch/BatchRules", "walk.maxEpoch() > facts.metadataEpoch()"),
+                    never("mirror/core/fetch/BatchRules", "fence.action() == Action.FAIL"),
+                    never("mirror/core/fetch/BatchRules", "fence.action() == Action.FENCE"),
                     edit(
-                            "mirror/core/BatchRules",
+                            "mirror/core/fetch/BatchRules",
                             "EpochFence.requireCovered(walk.maxEpoch(), facts.localEpoch());",
                             "")),
             mutant(
@@ -92,7 +92,7 @@ class MirrorMutantsTest {
                     Scenario.FALSE_EPOCHS::run,
                     never("log/SegmentedLog", "BatchHeader.leaderEpoch(batches, at) > leaderEpoch"),
                     never("log/core/BatchWalker", "epoch >= 0 && epoch < maxEpoch"),
-                    edit("mirror/core/BatchRules", "walk.maxEpoch()", "walk.lastEpoch()")),
+                    edit("mirror/core/fetch/BatchRules", "walk.maxEpoch()", "walk.lastEpoch()")),
             mutant(
                     "a closed mirror keeps its connections and accepts their responses",
                     Invariant.PROGRESS,
@@ -147,7 +147,7 @@ class MirrorMutantsTest {
                     Invariant.CLEAN_STOP,
                     Scenario.STOP_WITH_OPEN_TRANSACTIONS::run,
                     edit(
-                            "mirror/core/StopSequence",
+                            "mirror/core/stop/StopSequence",
                             "new StopSequence(Step.EPOCH, stopId, stored, -1,",
                             "new StopSequence(Step.ABORT, stopId, stored, Math.max(0, stored.epoch()),")),
             mutant(
@@ -195,7 +195,7 @@ class MirrorMutantsTest {
                     "synced offsets go back",
                     Invariant.SYNCED_OFFSETS,
                     Scenario.LOCAL_COMMIT_AHEAD::run,
-                    edit("mirror/core/GroupRules", "ahead && changed", "ahead")),
+                    edit("mirror/core/group/GroupRules", "ahead && changed", "ahead")),
             mutant(
                     "the log start follows beyond the log end",
                     Invariant.NO_SILENT_GAP,
@@ -307,7 +307,7 @@ class MirrorMutantsTest {
                             "broker/mirror/ports/LocalBroker",
                             "reset -> replicated(local)",
                             "reset -> CompletableFuture.completedFuture(position(local, local.view()))"),
-                    edit("mirror/core/StopSequence", "if (at.highWatermark() < at.endOffset()) {", "if (false) {")));
+                    edit("mirror/core/stop/StopSequence", "if (at.highWatermark() < at.endOffset()) {", "if (false) {")));
 
     private static Mutant mutant(String name, Invariant expected, LongConsumer simulation, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), simulation, List.of(edits));

@@ -3,7 +3,7 @@ package io.kagami.sim.mirror.swarm;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;

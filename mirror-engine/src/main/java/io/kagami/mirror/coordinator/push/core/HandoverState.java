@@ -1,6 +1,6 @@
 package io.kagami.mirror.coordinator.push.core;
 
-import io.kagami.mirror.core.Push.Stage;
+import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PushStatus;

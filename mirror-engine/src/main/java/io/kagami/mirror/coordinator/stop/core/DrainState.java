@@ -1,6 +1,6 @@
 package io.kagami.mirror.coordinator.stop.core;
 
-import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.status.Notice;
 import java.util.Collection;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.coordinator.Statuses;
 import io.kagami.mirror.coordinator.push.core.HandoverState.Step;
-import io.kagami.mirror.core.Push;
-import io.kagami.mirror.core.Push.Stage;
+import io.kagami.mirror.core.push.Push;
+import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;

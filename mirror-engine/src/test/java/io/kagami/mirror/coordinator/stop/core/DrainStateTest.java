@@ -6,7 +6,7 @@ import io.kagami.mirror.coordinator.Statuses;
 import io.kagami.mirror.coordinator.stop.core.DrainRound.Partition;
 import io.kagami.mirror.coordinator.stop.core.DrainRound.Topic;
 import io.kagami.mirror.coordinator.stop.core.DrainState.Step;
-import io.kagami.mirror.core.Drain;
+import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.source.EndOffsets.End;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.status.Notice;

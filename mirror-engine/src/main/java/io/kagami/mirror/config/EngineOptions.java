@@ -1,0 +1,66 @@
+package io.kagami.mirror.config;
+
+import io.kagami.mirror.core.ByteRate;
+import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.protocol.client.AdvertisedHosts;
+
+/**
+ * Engine settings that apply to all mirrors of this broker.
+ *
+ * @param refreshIntervalMs {@code mirror.metadata.refresh.interval.ms}
+ * @param fetchersPerBroker {@code mirror.num.replica.fetchers}: connections from one mirror to one source broker
+ * @param retry {@code mirror.failed.retry.*}
+ * @param inFlightBytesMax bytes requested or not yet appended, across all mirrors
+ * @param frameBytesMax {@code mirror.fetch.hard.max.bytes}: a larger response fails the partition
+ * @param bytesPerSecond {@code mirror.replication.throttled.rate} across all mirrors, or {@link ByteRate#UNLIMITED}
+ * @param sourceHosts {@code mirror.source.allowed.hosts}: the hosts that a source may advertise
+ * @param extraConnections whether a catch-up may open more connections, because {@code mirror.num.replica.fetchers} is not set
+ */
+public record EngineOptions(
+        long refreshIntervalMs,
+        int fetchersPerBroker,
+        RetryPolicy retry,
+        long inFlightBytesMax,
+        int frameBytesMax,
+        long bytesPerSecond,
+        AdvertisedHosts sourceHosts,
+        boolean extraConnections) {
+    public static final EngineOptions DEFAULT = new EngineOptions(
+            60_000,
+            1,
+            RetryPolicy.DEFAULT,
+            128L * 1024 * 1024,
+            128 * 1024 * 1024,
+            ByteRate.UNLIMITED,
+            AdvertisedHosts.ANY,
+            true);
+
+    public EngineOptions {
+        require(bytesPerSecond >= 1, "mirror.replication.throttled.rate must be positive");
+        require(refreshIntervalMs >= 100, "mirror.metadata.refresh.interval.ms must be at least 100");
+        require(
+                fetchersPerBroker >= 1 && fetchersPerBroker <= 64,
+                "mirror.num.replica.fetchers must be between 1 and 64");
+        require(inFlightBytesMax >= 1024 * 1024, "the limit on in-flight fetch bytes must be at least 1 MiB");
+        require(frameBytesMax >= 1024 * 1024, "mirror.fetch.hard.max.bytes must be at least 1 MiB");
+    }
+
+    /** These options, with the dynamic ones taken from {@code live}. */
+    public EngineOptions with(EngineOptions live) {
+        return new EngineOptions(
+                live.refreshIntervalMs,
+                live.fetchersPerBroker,
+                retry,
+                inFlightBytesMax,
+                frameBytesMax,
+                live.bytesPerSecond,
+                sourceHosts,
+                live.extraConnections);
+    }
+
+    private static void require(boolean condition, String text) {
+        if (!condition) {
+            throw new IllegalArgumentException(text);
+        }
+    }
+}

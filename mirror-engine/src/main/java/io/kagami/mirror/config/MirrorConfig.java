@@ -1,0 +1,124 @@
+package io.kagami.mirror.config;
+
+import io.kagami.mirror.core.ByteRate;
+import io.kagami.mirror.core.fetch.FetchPlan;
+import io.kagami.mirror.core.start.StartPosition;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.security.SecurityKeys;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * One mirror's configuration, checked.
+ *
+ * @param expectedClusterId {@code source.cluster.id}, or null: whatever answers first
+ * @param rangeBytesMax {@code fetch.max.bytes} if it is set; otherwise a catch-up chooses its sizes
+ * @param discovery what is started without being named, or null when {@code topics.include} is not set
+ * @param priority {@code priority.topics}
+ * @param startPosition {@code topics.start.position}
+ * @param haltOnRetentionGap {@code retention.gap.policy} is {@code halt}
+ * @param quarantine {@code bad.batch.policy} is {@code quarantine}
+ * @param bytesPerSecond {@code throttle.rate}, or {@link ByteRate#UNLIMITED}
+ * @param syncs of groups and configs
+ * @param salvage keep the bytes of records that are cut
+ * @param propertiesExclude topic overrides that are never taken from the source
+ * @param filters the patterns of each filter key that is set
+ * @param security the security keys as they are stored, with secrets encrypted
+ * @param problems invalid values; the mirror does not connect while there are any
+ */
+public record MirrorConfig(
+        List<String> bootstrapServers,
+        String expectedClusterId,
+        int requestTimeoutMs,
+        int fetchTimeoutMs,
+        int setupTimeoutMs,
+        int receiveBufferBytes,
+        int idleMs,
+        FetchPlan.Limits fetch,
+        int rangeBytesMax,
+        int fetchBackoffMs,
+        TopicSelector discovery,
+        TopicSelector exclude,
+        TopicSelector priority,
+        StartPosition startPosition,
+        boolean haltOnRetentionGap,
+        boolean quarantine,
+        long bytesPerSecond,
+        Syncs syncs,
+        boolean salvage,
+        TopicSelector propertiesExclude,
+        Map<MirrorKey, List<String>> filters,
+        Map<String, String> security,
+        List<String> problems) {
+    /**
+     * What is synced in addition to records.
+     *
+     * @param groups {@code groups.include} and {@code groups.exclude}
+     * @param groupsEveryMs {@code groups.sync.interval.ms}, or 0 for the metadata refresh interval
+     * @param destructiveConfigs {@code config.sync.destructive} is {@code apply}
+     */
+    public record Syncs(
+            TopicSelector groups,
+            int groupsEveryMs,
+            boolean destructiveConfigs,
+            AclRules aclsInclude,
+            AclRules aclsExclude) {
+        public boolean syncsAcls() {
+            return !aclsInclude.isEmpty() && !aclsExclude.matchesAll();
+        }
+    }
+
+    /** The entries of {@code topics.include} that are plain topic names. */
+    public List<String> includedNames() {
+        return filters.getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of()).stream()
+                .filter(entry -> TopicSelector.plainName(entry) && !entry.equals(TopicSelector.ALL))
+                .toList();
+    }
+
+    /** Whether any security key beyond the protocol is set, so that the source may know the mirror as a principal with ACLs. */
+    public boolean isSecured() {
+        return security.keySet().stream().anyMatch(key -> !key.equals(SecurityKeys.PROTOCOL));
+    }
+
+    /** Whether the connection settings are equal, so that existing connections can be kept. */
+    public boolean sameConnectionSettings(MirrorConfig other) {
+        return bootstrapServers.equals(other.bootstrapServers)
+                && Objects.equals(expectedClusterId, other.expectedClusterId)
+                && requestTimeoutMs == other.requestTimeoutMs
+                && receiveBufferBytes == other.receiveBufferBytes
+                && fetchTimeoutMs == other.fetchTimeoutMs
+                && setupTimeoutMs == other.setupTimeoutMs
+                && idleMs == other.idleMs
+                && security.equals(other.security)
+                && problems.equals(other.problems);
+    }
+
+    /** @throws Refused with INVALID_CONFIG; names every invalid key and value, and never a secret */
+    public static MirrorConfig parse(Map<String, String> configs) {
+        MirrorConfig config = read(configs);
+        if (!config.problems().isEmpty()) {
+            throw invalid(config.problems());
+        }
+        return config;
+    }
+
+    /** Never throws. An invalid value is listed in {@link #problems}, so that a stored mirror can still be described, stopped, altered and deleted. */
+    public static MirrorConfig read(Map<String, String> configs) {
+        return new MirrorConfigReader(configs).read();
+    }
+
+    public static Refused invalid(List<String> problems) {
+        return new Refused(
+                Errors.INVALID_CONFIG.code(), Printable.text("mirror configuration: " + String.join("; ", problems)));
+    }
+
+    /** Leaves the values out, since they may be secrets. */
+    @Override
+    public String toString() {
+        return "MirrorConfig" + bootstrapServers;
+    }
+}

@@ -1,0 +1,230 @@
+package io.kagami.mirror.config;
+
+import io.kagami.mirror.core.ByteRate;
+import io.kagami.mirror.core.config.ConfigRules;
+import io.kagami.mirror.core.fetch.FetchPlan;
+import io.kagami.mirror.core.start.StartPosition;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.protocol.PatternList;
+import io.kagami.protocol.client.HostPort;
+import io.kagami.protocol.config.KeyReview;
+import io.kagami.protocol.security.ClientSecurity;
+import io.kagami.protocol.security.SecurityFault;
+import io.kagami.protocol.security.SecurityKeys;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/** Parses the values of one mirror configuration. It collects all problems and substitutes a harmless value for each invalid one. */
+public final class MirrorConfigReader {
+    private static final int FETCH_BYTES_MAX = 100 * 1024 * 1024;
+
+    private final Map<String, String> configs;
+    private final List<String> problems = new ArrayList<>();
+    private final Map<MirrorKey, List<String>> filters = new EnumMap<>(MirrorKey.class);
+
+    MirrorConfigReader(Map<String, String> configs) {
+        this.configs = configs;
+    }
+
+    MirrorConfig read() {
+        if (!MirrorKey.byName().keySet().containsAll(configs.keySet())) {
+            problems.addAll(KeyReview.ofMirror(configs, MirrorKey.allNames()).errors());
+        }
+        FetchPlan.Limits fetch = new FetchPlan.Limits(
+                number(MirrorKey.FETCH_WAIT, 0, 60_000),
+                number(MirrorKey.FETCH_MIN, 1, FETCH_BYTES_MAX),
+                number(MirrorKey.FETCH_RESPONSE, 1024, FETCH_BYTES_MAX),
+                number(MirrorKey.FETCH_PARTITION, 1024, FETCH_BYTES_MAX));
+        int requestTimeoutMs = timeout(MirrorKey.REQUEST_TIMEOUT, fetch);
+        List<String> excludes = patterns(MirrorKey.TOPICS_EXCLUDE);
+        return new MirrorConfig(
+                servers(),
+                has(MirrorKey.SOURCE_CLUSTER_ID) ? text(MirrorKey.SOURCE_CLUSTER_ID) : null,
+                requestTimeoutMs,
+                has(MirrorKey.SOCKET_TIMEOUT) ? timeout(MirrorKey.SOCKET_TIMEOUT, fetch) : requestTimeoutMs,
+                number(MirrorKey.SETUP_TIMEOUT, 100, 3_600_000),
+                // The default is not a replica fetcher's 64 KiB: that holds less than two loopback
+                // packets, so some are dropped and retransmitted 200 ms later.
+                number(MirrorKey.RECEIVE_BUFFER, -1, 64 * 1024 * 1024),
+                number(MirrorKey.IDLE, -1, Integer.MAX_VALUE),
+                fetch,
+                configs.containsKey(MirrorKey.FETCH_PARTITION.key()) ? fetch.partitionBytes() : Integer.MAX_VALUE,
+                number(MirrorKey.FETCH_BACKOFF, 1, 600_000),
+                has(MirrorKey.TOPICS_INCLUDE) ? TopicSelector.of(patterns(MirrorKey.TOPICS_INCLUDE), excludes) : null,
+                TopicSelector.of(List.of(), excludes),
+                TopicSelector.of(patterns(MirrorKey.PRIORITY_TOPICS), List.of()),
+                startPosition(),
+                either(MirrorKey.RETENTION_GAP, "continue", "halt"),
+                either(MirrorKey.BAD_BATCH, "halt", "quarantine"),
+                rate(),
+                syncs(),
+                !either(MirrorKey.SALVAGE, "true", "false"),
+                propertiesExclude(),
+                Collections.unmodifiableMap(filters),
+                security(),
+                List.copyOf(problems));
+    }
+
+    private int timeout(MirrorKey key, FetchPlan.Limits fetch) {
+        int timeoutMs = number(key, 100, 3_600_000);
+        if (timeoutMs <= fetch.waitMs()) {
+            problem(key, "must be above fetch.wait.max.ms (" + fetch.waitMs() + "), not " + timeoutMs);
+        }
+        return timeoutMs;
+    }
+
+    private MirrorConfig.Syncs syncs() {
+        return new MirrorConfig.Syncs(
+                TopicSelector.of(patterns(MirrorKey.GROUPS_INCLUDE), patterns(MirrorKey.GROUPS_EXCLUDE)),
+                has(MirrorKey.GROUPS_INTERVAL) ? number(MirrorKey.GROUPS_INTERVAL, 1000, 86_400_000) : 0,
+                either(MirrorKey.CONFIG_DESTRUCTIVE, "hold", "apply"),
+                aclRules(MirrorKey.ACLS_INCLUDE),
+                aclRules(MirrorKey.ACLS_EXCLUDE));
+    }
+
+    private StartPosition startPosition() {
+        try {
+            return StartPosition.parse(text(MirrorKey.START_POSITION));
+        } catch (IllegalArgumentException e) {
+            problem(MirrorKey.START_POSITION, e.getMessage());
+            return StartPosition.EARLIEST;
+        }
+    }
+
+    private AclRules aclRules(MirrorKey key) {
+        try {
+            return AclRules.parse(text(key));
+        } catch (IllegalArgumentException e) {
+            problem(key, e.getMessage());
+            return AclRules.parse("");
+        }
+    }
+
+    private Map<String, String> security() {
+        try {
+            ClientSecurity.protocol(configs);
+        } catch (SecurityFault e) {
+            problems.add(e.getMessage());
+        }
+        return SecurityKeys.select(configs);
+    }
+
+    private void problem(MirrorKey key, String text) {
+        problems.add(key.key() + " " + text);
+    }
+
+    /** For a key without a default, an empty value means unset. */
+    private boolean has(MirrorKey key) {
+        return !text(key).isEmpty();
+    }
+
+    private String text(MirrorKey key) {
+        return Objects.requireNonNullElse(configs.get(key.key()), key.fallback())
+                .trim();
+    }
+
+    /** False for the first word, true for the second. */
+    private boolean either(MirrorKey key, String first, String second) {
+        String value = text(key);
+        if (!value.equalsIgnoreCase(first) && !value.equalsIgnoreCase(second)) {
+            problem(key, "must be " + first + " or " + second + ", not \"" + value + "\"");
+        }
+        return value.equalsIgnoreCase(second);
+    }
+
+    private int number(MirrorKey key, int min, int max) {
+        try {
+            long number = Long.parseLong(text(key));
+            if (number >= min && number <= max) {
+                return (int) number;
+            }
+            problem(key, "must be between " + min + " and " + max + ", not " + number);
+        } catch (NumberFormatException e) {
+            problem(key, "must be a whole number, not \"" + text(key) + "\"");
+        }
+        return key.fallback().isEmpty() ? max : Integer.parseInt(key.fallback());
+    }
+
+    private long rate() {
+        MirrorKey key = MirrorKey.THROTTLE_RATE;
+        try {
+            long rate = has(key) ? Long.parseLong(text(key)) : ByteRate.UNLIMITED;
+            if (rate >= 1) {
+                return rate;
+            }
+            problem(key, "must be at least 1 byte per second, not " + text(key));
+        } catch (NumberFormatException e) {
+            problem(key, "must be a number of bytes per second, not \"" + text(key) + "\"");
+        }
+        return ByteRate.UNLIMITED;
+    }
+
+    public static List<String> entries(String list) {
+        return PatternList.split(list).stream()
+                .filter(entry -> !entry.isEmpty())
+                .toList();
+    }
+
+    public static Optional<String> syntaxError(List<String> patterns) {
+        try {
+            TopicSelector.of(patterns, List.of());
+            return Optional.empty();
+        } catch (IllegalArgumentException e) {
+            return Optional.of(e.getMessage());
+        }
+    }
+
+    private List<String> patterns(MirrorKey key) {
+        return checked(key, entries(text(key)));
+    }
+
+    private List<String> checked(MirrorKey key, List<String> patterns) {
+        Optional<String> error = syntaxError(patterns);
+        if (error.isPresent()) {
+            problem(key, error.get());
+            return List.of();
+        }
+        if (configs.containsKey(key.key()) && !patterns.isEmpty()) {
+            filters.put(key, patterns);
+        }
+        return patterns;
+    }
+
+    /** Format version 1 accepted any text here and compared it literally, so a stored entry that is no pattern matches nothing. New ones are refused. */
+    private TopicSelector propertiesExclude() {
+        MirrorKey key = MirrorKey.PROPERTIES_EXCLUDE;
+        List<String> patterns = new ArrayList<>(checked(
+                key,
+                entries(text(key)).stream()
+                        .filter(entry -> syntaxError(List.of(entry)).isEmpty())
+                        .toList()));
+        TopicSelector listed = TopicSelector.of(patterns, List.of());
+        if (listed.includes(ConfigRules.UNCLEAN_ELECTION) == listed.includes(ConfigRules.UNCLEAN_ELECTION_ALIAS)) {
+            return listed;
+        }
+        // A config that is excluded under one of its names is excluded under both.
+        patterns.addAll(List.of(ConfigRules.UNCLEAN_ELECTION, ConfigRules.UNCLEAN_ELECTION_ALIAS));
+        return syntaxError(patterns).isEmpty() ? TopicSelector.of(patterns, List.of()) : listed;
+    }
+
+    private List<String> servers() {
+        MirrorKey key = MirrorKey.BOOTSTRAP_SERVERS;
+        List<String> servers = entries(text(key));
+        if (servers.isEmpty()) {
+            problem(key, "is required: HOST:PORT,...");
+        }
+        for (String server : servers) {
+            try {
+                HostPort.parse(server, -1);
+            } catch (IllegalArgumentException e) {
+                problem(key, "is invalid: " + e.getMessage());
+            }
+        }
+        return servers;
+    }
+}

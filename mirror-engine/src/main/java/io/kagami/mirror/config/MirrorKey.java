@@ -1,0 +1,202 @@
+package io.kagami.mirror.config;
+
+import io.kagami.protocol.security.SecurityKeys;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigDef;
+
+/** One key of a mirror's configuration: its default, and what it is for. {@link MirrorConfig} checks the values; docs/reference/configuration.md is generated from these. */
+public enum MirrorKey {
+    BOOTSTRAP_SERVERS(
+            "bootstrap.servers",
+            "",
+            ConfigDef.Type.LIST,
+            "Comma-separated HOST:PORT addresses of source brokers. Required."),
+    SOURCE_CLUSTER_ID(
+            "source.cluster.id",
+            "",
+            ConfigDef.Type.STRING,
+            "The cluster ID that the source must have. If unset, it is pinned to the first cluster that responds."),
+    SECURITY_PROTOCOL(
+            "security.protocol",
+            "PLAINTEXT",
+            ConfigDef.Type.STRING,
+            "PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. Kafka's ssl.* and sasl.* client keys apply."),
+    REQUEST_TIMEOUT(
+            "request.timeout.ms", "30000", ConfigDef.Type.INT, "Maximum time to wait for a response from the source."),
+    SOCKET_TIMEOUT(
+            "socket.timeout.ms",
+            "",
+            ConfigDef.Type.INT,
+            "Timeout for Fetch requests. If empty, request.timeout.ms applies."),
+    SETUP_TIMEOUT(
+            "socket.connection.setup.timeout.ms",
+            "10000",
+            ConfigDef.Type.LONG,
+            "Timeout for opening a connection, including DNS, TLS and SASL."),
+    IDLE(
+            "connections.max.idle.ms",
+            "600000",
+            ConfigDef.Type.LONG,
+            "Idle connections to the source are closed after this time. -1 keeps them open."),
+    RECEIVE_BUFFER(
+            "socket.receive.buffer.bytes",
+            "-1",
+            ConfigDef.Type.INT,
+            "Socket receive buffer size. -1 uses the operating system default."),
+    FETCH_WAIT(
+            "fetch.wait.max.ms",
+            "1000",
+            ConfigDef.Type.INT,
+            "Maximum time that the source waits for fetch.min.bytes before it responds."),
+    FETCH_MIN(
+            "fetch.min.bytes",
+            "1",
+            ConfigDef.Type.INT,
+            "Minimum bytes that the source accumulates for a fetch response."),
+    FETCH_RESPONSE("fetch.response.max.bytes", "10485760", ConfigDef.Type.INT, "Maximum size of a fetch response."),
+    FETCH_PARTITION(
+            "fetch.max.bytes",
+            "1048576",
+            ConfigDef.Type.INT,
+            "Maximum bytes per partition in a fetch response. A larger first batch is still returned. If unset, a catch-up requests up to 8 MiB."),
+    FETCH_BACKOFF(
+            "fetch.backoff.ms",
+            "1000",
+            ConfigDef.Type.INT,
+            "Time to wait before retrying a fetch that the source rejected."),
+    THROTTLE_RATE(
+            "throttle.rate",
+            "",
+            ConfigDef.Type.LONG,
+            "Maximum bytes per second across all connections of the mirror. If empty, there is no limit."),
+    TOPICS_INCLUDE(
+            "topics.include",
+            "",
+            ConfigDef.Type.LIST,
+            "Regular expressions (RE2) for topics to mirror automatically, including topics deleted "
+                    + "on the destination. If empty, topics must be started explicitly."),
+    TOPICS_EXCLUDE(
+            "topics.exclude",
+            "__.*",
+            ConfigDef.Type.LIST,
+            "Regular expressions for topics that are never mirrored. An active "
+                    + "mirror topic that begins to match is paused, unless it is forwarded."),
+    START_POSITION(
+            "topics.start.position",
+            "earliest",
+            ConfigDef.Type.STRING,
+            "Where the copy of a new mirror topic begins: earliest, latest, an ISO-8601 time or epoch milliseconds. "
+                    + "Earlier records are not copied. A change does not affect existing topics."),
+    PRIORITY_TOPICS(
+            "priority.topics",
+            "",
+            ConfigDef.Type.LIST,
+            "Regular expressions for topics that catch up first. While one of them lags, other topics are not fetched."),
+    PROPERTIES_EXCLUDE(
+            "topic.properties.exclude",
+            "follower.replication.throttled.replicas,leader.replication.throttled.replicas,"
+                    + "unclean.leader.election.enable,"
+                    + "min.insync.replicas,mirror.replication.throttled.replicas,"
+                    + "mirror.unclean.leader.election.enable,mirror.support.unclean.leader.election",
+            ConfigDef.Type.LIST,
+            "Names or regular expressions for topic configs that are not synced and can be set on the destination."),
+    CONFIG_DESTRUCTIVE(
+            "config.sync.destructive",
+            "hold",
+            ConfigDef.Type.STRING,
+            "Handling of source config changes that may delete destination records: hold waits for "
+                    + "mirrors recover --accept-config; apply syncs them without confirmation."),
+    RETENTION_GAP(
+            "retention.gap.policy",
+            "continue",
+            ConfigDef.Type.STRING,
+            "Action when the source deletes records before they are mirrored: continue resumes"
+                    + " at the source log start offset; halt fails the partition."),
+    BAD_BATCH(
+            "bad.batch.policy",
+            "halt",
+            ConfigDef.Type.STRING,
+            "Action on a corrupt source batch: halt fails the partition; "
+                    + "quarantine saves the batch to a file and skips it."),
+    SALVAGE(
+            "salvage",
+            "true",
+            ConfigDef.Type.BOOLEAN,
+            "Whether to save truncated records to files in the salvage directory."),
+    GROUPS_INCLUDE(
+            "groups.include",
+            ".*",
+            ConfigDef.Type.LIST,
+            "Regular expressions for groups whose committed offsets are synced."),
+    ACLS_INCLUDE(
+            "acls.include",
+            "*",
+            ConfigDef.Type.STRING,
+            "ACLs to sync, as rules `resourceType;resourceName;operation;permissionType;principal` separated by `||`."),
+    ACLS_EXCLUDE(
+            "acls.exclude",
+            "",
+            ConfigDef.Type.STRING,
+            "ACLs that are neither added nor deleted, in the syntax of acls.include. `*` turns the ACL sync off."),
+    GROUPS_EXCLUDE(
+            "groups.exclude",
+            "",
+            ConfigDef.Type.LIST,
+            "Regular expressions for groups whose committed offsets are not synced."),
+    GROUPS_INTERVAL(
+            "groups.sync.interval.ms",
+            "",
+            ConfigDef.Type.INT,
+            "Interval between group offset syncs. If empty, the broker's mirror.metadata.refresh.interval.ms applies.");
+
+    private static final Map<String, MirrorKey> BY_NAME = Collections.unmodifiableMap(Arrays.stream(values())
+            .collect(Collectors.toMap(MirrorKey::key, Function.identity(), (a, b) -> a, LinkedHashMap::new)));
+
+    private final String key;
+    private final String fallback;
+    private final ConfigDef.Type type;
+    private final String doc;
+
+    MirrorKey(String key, String fallback, ConfigDef.Type type, String doc) {
+        this.key = key;
+        this.fallback = fallback;
+        this.type = type;
+        this.doc = doc;
+    }
+
+    public String key() {
+        return key;
+    }
+
+    /** Value when it is not set; empty when there is none. */
+    public String fallback() {
+        return fallback;
+    }
+
+    public ConfigDef.Type type() {
+        return type;
+    }
+
+    public String doc() {
+        return doc;
+    }
+
+    /** By name, in the order of the table. */
+    public static Map<String, MirrorKey> byName() {
+        return BY_NAME;
+    }
+
+    /** Every key that a mirror accepts: these, and Kafka's security keys. */
+    public static Set<String> allNames() {
+        Set<String> names = new TreeSet<>(BY_NAME.keySet());
+        names.addAll(SecurityKeys.names());
+        return names;
+    }
+}

@@ -1,0 +1,179 @@
+package io.kagami.mirror.config.admission;
+
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.config.MirrorConfigReader;
+import io.kagami.mirror.core.PatternAdvice;
+import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.mirror.credentials.SecretReuse;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.config.KeyReview;
+import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.security.SecurityFault;
+import io.kagami.protocol.security.SecurityKeys;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.StringJoiner;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Checks a new or changed mirror configuration before it is stored, with the parsers that later use it, and encrypts its secrets. Thread-safe. */
+public final class ConfigAdmission {
+    private static final Pattern PROVIDER_REFERENCE = Pattern.compile("\\$\\{(env|file|directory):");
+
+    /** No further problem is added to a message of this length. */
+    private static final int MESSAGE_CHARACTERS = 6_000;
+
+    private static final Executor BLOCKING = Tasks.blocking("mirror-config");
+
+    /**
+     * An accepted change.
+     *
+     * @param changes what to store; null values delete their keys. A change of one connection setting stores all of them.
+     * @param config the mirror's configuration afterwards
+     */
+    public record Admitted(Map<String, String> changes, MirrorConfig config, List<String> warnings) {}
+
+    private final MirrorCredentials credentials;
+    private final ConnectionChanges connectionChanges;
+    private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+
+    public ConfigAdmission(MirrorCredentials credentials) {
+        this.credentials = credentials;
+        this.connectionChanges = new ConnectionChanges(credentials);
+    }
+
+    /** Runs a change after all earlier ones are stored, on a thread that may block. Two changes that are each valid may be invalid together. */
+    public synchronized <T> CompletableFuture<T> inOrder(Supplier<CompletionStage<T>> change) {
+        CompletableFuture<T> result = last.handle((value, failure) -> change).thenComposeAsync(Supplier::get, BLOCKING);
+        last = result;
+        return result.copy();
+    }
+
+    /**
+     * May read files.
+     *
+     * @param stored empty for a new mirror
+     * @param requested in clear text; null values delete their keys
+     * @param validateOnly leaves the changes of the result empty, and creates no key file
+     * @throws Refused with INVALID_CONFIG and one problem per line; the first key on a line is the one at fault
+     */
+    public Admitted admit(
+            String mirror, Map<String, String> stored, Map<String, String> requested, boolean validateOnly) {
+        List<String> problems = new ArrayList<>();
+        Map<String, String> values = new TreeMap<>();
+        Map<String, String> changes = new TreeMap<>();
+        Set<String> known = MirrorKey.allNames();
+        requested.forEach((key, value) -> {
+            if (value != null) {
+                values.put(key, value);
+            } else if (stored.containsKey(key)) {
+                changes.put(key, null);
+            } else if (!known.contains(key)) {
+                problems.add(ConfigText.key(key) + " is not a mirror configuration, so it cannot be deleted");
+            }
+        });
+        KeyReview keys = KeyReview.ofMirror(values, known);
+        problems.addAll(keys.errors());
+        changes.putAll(keys.accepted());
+        keys.accepted()
+                .forEach((key, value) -> valueErrors(key, value).forEach(error -> problems.add(key + " " + error)));
+
+        Map<String, String> unchanged = new HashMap<>(stored);
+        unchanged.keySet().removeAll(changes.keySet());
+        MirrorConfig config = MirrorConfig.read(merged(unchanged, keys.accepted()));
+        problems.addAll(config.problems());
+        SecretReuse.error(unchanged, connectionChanges.keys(mirror, stored, changes))
+                .ifPresent(problems::add);
+        List<String> warnings = new ArrayList<>(keys.warnings());
+        try {
+            // Other keys can be changed while the key file is missing.
+            if (changes.keySet().stream().anyMatch(SecurityKeys::contains)) {
+                credentials
+                        .validate(merged(credentials.decrypt(mirror, unchanged), keys.accepted()))
+                        .ifPresent(warnings::add);
+            }
+            credentials.requireKeyFor(changes);
+            if (problems.isEmpty()) {
+                Map<String, String> toStore = validateOnly
+                        ? Map.of()
+                        : ConnectionChanges.asUnit(stored, credentials.encrypt(mirror, changes));
+                return new Admitted(toStore, config, warnings);
+            }
+        } catch (SecurityFault e) {
+            problems.addAll(e.problems());
+        }
+        throw new Refused(Errors.INVALID_CONFIG.code(), lines(problems));
+    }
+
+    /** Whether the mirror has this value, which is in clear text. A secret that cannot be decrypted differs. May read the key file. */
+    public boolean isStored(MirrorSpec mirror, String key, String value) {
+        return value != null
+                && !connectionChanges.differs(
+                        mirror.name(),
+                        key,
+                        mirror.configs().get(key),
+                        stored -> stored != null && Printable.digest(stored).equals(Printable.digest(value)));
+    }
+
+    /** A bounded message with one problem per line. */
+    public static String lines(List<String> problems) {
+        List<String> distinct = problems.stream().distinct().toList();
+        StringJoiner lines = new StringJoiner("\n");
+        for (int i = 0; i < distinct.size(); i++) {
+            if (lines.length() > MESSAGE_CHARACTERS) {
+                return lines + "\nmore errors are not shown: " + (distinct.size() - i);
+            }
+            lines.add(Printable.text(distinct.get(i)));
+        }
+        return lines.toString();
+    }
+
+    /**
+     * Whether a change decides which ACLs the mirror syncs, or where they come from. May read the key file.
+     *
+     * @param requested as for {@link #admit}
+     */
+    public boolean affectsAclSync(MirrorSpec mirror, Map<String, String> requested) {
+        return connectionChanges.affectAclSync(mirror, requested);
+    }
+
+    private static Map<String, String> merged(Map<String, String> unchanged, Map<String, String> values) {
+        Map<String, String> all = new HashMap<>(unchanged);
+        all.putAll(values);
+        return all;
+    }
+
+    /** Rules for new values only: a stored mirror that breaks them keeps running. */
+    private static List<String> valueErrors(String name, String value) {
+        if (PROVIDER_REFERENCE.matcher(value).find()) {
+            return List.of(
+                    "refers to a config provider, which the broker does not resolve for a mirror; the kagami command resolves it before it sends the value");
+        }
+        MirrorKey key = MirrorKey.byName().get(name);
+        if (key == MirrorKey.PROPERTIES_EXCLUDE) {
+            return MirrorConfigReader.syntaxError(MirrorConfigReader.entries(value)).stream()
+                    .toList();
+        }
+        if (key != MirrorKey.TOPICS_INCLUDE && key != MirrorKey.TOPICS_EXCLUDE && key != MirrorKey.PRIORITY_TOPICS) {
+            return List.of();
+        }
+        List<String> patterns = MirrorConfigReader.entries(value);
+        return MirrorConfigReader.syntaxError(patterns).isPresent()
+                ? List.of()
+                : patterns.stream()
+                        .flatMap(pattern -> PatternAdvice.topicError(pattern).stream())
+                        .toList();
+    }
+}

@@ -1,0 +1,2 @@
+/** The configs of a mirror and of the engine. */
+package io.kagami.mirror.config;

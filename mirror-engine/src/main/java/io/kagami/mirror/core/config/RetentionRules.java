@@ -1,0 +1,113 @@
+package io.kagami.mirror.core.config;
+
+import io.kagami.mirror.core.start.StartOffsets;
+import io.kagami.mirror.core.config.ConfigRules.Action;
+import io.kagami.mirror.core.config.ConfigRules.Change;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Decides which topic configs protect the records of a mirror topic. Two internal topic configs, the markers, make that protection survive a restart.
+ */
+public final class RetentionRules {
+    /** Marker: lists the overrides that stand in for source configs that could not be read. */
+    public static final String PLACEHOLDERS = "mirror.placeholder.configs";
+    /** Marker: the source deleted records while a change was held. It stays if the source reverts that change. */
+    public static final String START_HELD = "mirror.log.start.held";
+
+    /** The internal topic configs, which are never synced. */
+    static final Set<String> MARKERS = Set.of(PLACEHOLDERS, START_HELD, StartOffsets.CONFIG);
+
+    private static final String POLICY = "cleanup.policy";
+    private static final String RETENTION_MS = "retention.ms";
+    private static final String RETENTION_BYTES = "retention.bytes";
+
+    /** These decide which records retention and compaction remove. */
+    public static final Set<String> CLEANING_KEYS = Set.of(
+            POLICY,
+            RETENTION_MS,
+            RETENTION_BYTES,
+            "delete.retention.ms",
+            "min.compaction.lag.ms",
+            "max.compaction.lag.ms");
+
+    private static final Map<String, String> KEEP_ALL =
+            Map.of(POLICY, "delete", RETENTION_MS, "-1", RETENTION_BYTES, "-1");
+
+    private RetentionRules() {}
+
+    /** Overrides, with their marker, that keep the broker's defaults from removing records. Empty if there is nothing to add. */
+    public static Map<String, String> placeholders(DestinationConfigs topic) {
+        Map<String, String> added = new TreeMap<>(KEEP_ALL);
+        added.keySet().removeIf(topic.excluded().or(topic.overrides()::containsKey));
+        if (added.isEmpty() || !placeholderKeys(topic).isEmpty()) {
+            return Map.of();
+        }
+        added.put(PLACEHOLDERS, String.join(",", added.keySet()));
+        return added;
+    }
+
+    /** The keys that still have their placeholder value. */
+    public static List<String> placeholderKeys(DestinationConfigs topic) {
+        String listed = topic.overrides().getOrDefault(PLACEHOLDERS, "");
+        return KEEP_ALL.keySet().stream()
+                .filter(key -> listed.contains(key)
+                        && KEEP_ALL.get(key).equals(topic.overrides().get(key)))
+                .sorted()
+                .toList();
+    }
+
+    public static boolean isStartHeld(DestinationConfigs topic) {
+        return Boolean.parseBoolean(topic.overrides().get(START_HELD));
+    }
+
+    /** Whether the operator has excluded retention from the sync and set it on the destination topic. */
+    public static boolean hasOwnRetention(DestinationConfigs topic) {
+        return isOwn(topic, RETENTION_MS)
+                || isOwn(topic, RETENTION_BYTES)
+                || (isOwn(topic, POLICY) && !topic.value(POLICY).contains("delete"));
+    }
+
+    private static boolean isOwn(DestinationConfigs topic, String key) {
+        return topic.overrides().containsKey(key) && topic.excluded().test(key);
+    }
+
+    /** Whether retention and compaction may run while these changes are outstanding. */
+    public static boolean mayClean(List<Change> outstanding) {
+        return outstanding.stream()
+                .noneMatch(change -> change.action() != Action.HELD && CLEANING_KEYS.contains(change.key()));
+    }
+
+    /** Whether a key that is excluded from the sync and not set on the topic has a broker default that could remove records which the source keeps. */
+    public static boolean defaultRemovesMore(DestinationConfigs topic, EffectiveConfigs source) {
+        return CLEANING_KEYS.stream()
+                .filter(key -> topic.excluded().test(key)
+                        && !topic.overrides().containsKey(key)
+                        && source.values().containsKey(key))
+                .anyMatch(key -> (key.equals(RETENTION_MS) || key.equals(RETENTION_BYTES))
+                        ? ConfigRules.loss(key, source.values().get(key), topic.value(key)) != null
+                        : !source.values().get(key).equals(topic.value(key)));
+    }
+
+    /** The values by which the topic is cleaned now. */
+    public static Map<String, String> cleaningValues(DestinationConfigs topic) {
+        Map<String, String> values = new TreeMap<>();
+        for (String key : CLEANING_KEYS) {
+            String value = topic.value(key);
+            if (value != null) {
+                values.put(key, value);
+            }
+        }
+        return values;
+    }
+
+    /** The overrides that restore the values of the last sync after a broker default has changed. */
+    public static Map<String, String> pins(DestinationConfigs topic, Map<String, String> synced) {
+        Map<String, String> pins = new TreeMap<>(synced);
+        pins.entrySet().removeIf(pin -> pin.getValue().equals(topic.value(pin.getKey())));
+        pins.keySet().removeIf(topic.excluded().or(topic.overrides()::containsKey));
+        return pins;
+    }
+}

@@ -1,0 +1,123 @@
+package io.kagami.mirror.core.stop;
+
+import io.kagami.mirror.core.group.GroupDifference;
+import io.kagami.mirror.core.start.LeftOut;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * What a topic was when it was stopped. One per topic id and stop id. Numbers that are not known are -1.
+ *
+ * @param stopId metadata index of the record that asked for the stop
+ * @param drained whether the stop waited until everything was copied
+ * @param differences partitions, group offsets and configs that differ from the source's, or are not known to be equal
+ * @param groupsOmitted the number of rows that {@code groups} lacks; see {@link ReceiptGroups}
+ * @param offsetsAgeMs since all group offsets were last synced; null if the mirror syncs none, or an earlier release wrote the receipt
+ * @param handover whether the topic was handed over to the mirror's cluster instead. The end offsets are then those of both clusters, and the group
+ *     offsets are the target's.
+ */
+public record Receipt(
+        String mirror,
+        String topic,
+        Uuid topicId,
+        long stopId,
+        String sourceClusterId,
+        long stoppedAtMs,
+        boolean drained,
+        boolean forced,
+        List<PartitionReceipt> partitions,
+        List<GroupReceipt> groups,
+        List<String> differences,
+        int groupsOmitted,
+        Long offsetsAgeMs,
+        boolean handover) {
+    public Receipt(
+            String mirror,
+            String topic,
+            Uuid topicId,
+            long stopId,
+            String sourceClusterId,
+            long stoppedAtMs,
+            boolean drained,
+            boolean forced,
+            List<PartitionReceipt> partitions,
+            List<GroupReceipt> groups,
+            List<String> differences,
+            int groupsOmitted) {
+        this(
+                mirror,
+                topic,
+                topicId,
+                stopId,
+                sourceClusterId,
+                stoppedAtMs,
+                drained,
+                forced,
+                partitions,
+                groups,
+                differences,
+                groupsOmitted,
+                null,
+                false);
+    }
+
+    /** The same receipt with all group offsets omitted, which is small enough to stay in memory. */
+    public Receipt withoutGroups() {
+        return new Receipt(
+                mirror,
+                topic,
+                topicId,
+                stopId,
+                sourceClusterId,
+                stoppedAtMs,
+                drained,
+                forced,
+                partitions,
+                List.of(),
+                differences,
+                groupsOmitted + groups.size(),
+                offsetsAgeMs,
+                handover);
+    }
+
+    /**
+     * @param lastMirroredEpoch leader epoch of the last mirrored batch
+     * @param lastMirroredOffset end of the mirrored records, exclusive
+     * @param lastMirroredTimestampMs largest record timestamp below it
+     * @param endOffset log end after the stop, so including markers
+     * @param sourceEndOffset last known high watermark of the source
+     * @param sourceEndAgeMs age of that figure at the stop
+     * @param recordsBehind sourceEndOffset less lastMirroredOffset, never negative
+     * @param bytesBehind estimate
+     * @param msBehind time since the mirror was last known to have everything
+     * @param sourceSilent whether the source no longer answered when the stop began, so that what it got after the figure is not counted
+     * @param aborted transactions that were open and are aborted here
+     * @param remark what is missing or uncertain, or null
+     * @param leftOut what the start position has left out; not part of recordsBehind
+     */
+    public record PartitionReceipt(
+            int partition,
+            int lastMirroredEpoch,
+            long lastMirroredOffset,
+            long lastMirroredTimestampMs,
+            long endOffset,
+            long sourceEndOffset,
+            long sourceEndAgeMs,
+            long recordsBehind,
+            long bytesBehind,
+            long msBehind,
+            boolean sourceSilent,
+            List<AbortedTransaction> aborted,
+            String remark,
+            LeftOut leftOut) {}
+
+    /** A transaction open at the stop. */
+    public record AbortedTransaction(long producerId, int producerEpoch, long firstOffset) {}
+
+    /**
+     * @param offset committed on the destination
+     * @param ageMs time since the offset was last in sync with the source
+     * @param difference null if none is known
+     */
+    public record GroupReceipt(String group, int partition, long offset, long ageMs, GroupDifference difference) {}
+}

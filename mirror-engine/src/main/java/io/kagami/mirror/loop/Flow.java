@@ -1,0 +1,98 @@
+package io.kagami.mirror.loop;
+
+import io.kagami.protocol.platform.Tasks;
+import java.util.ArrayDeque;
+import java.util.Collection;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Chains steps on a mirror's loop. Every future that it returns completes there, so their dependents may use the loop's state. A chain ends
+ * silently with its executor. Used on that loop only.
+ */
+public record Flow(MirrorExecutor loop) {
+    private static final long RETRY_MS = 500;
+
+    public <T> CompletableFuture<T> on(CompletionStage<T> stage) {
+        return Stages.of(result -> loop.onComplete(stage, result::complete, result::completeExceptionally));
+    }
+
+    public CompletableFuture<Void> delay(long ms) {
+        return Stages.of(done -> loop.after(ms, () -> done.complete(null)));
+    }
+
+    /** Turns an exception of the step into a failed future. */
+    public static <T> CompletableFuture<T> attempt(Supplier<? extends CompletionStage<T>> step) {
+        return CompletableFuture.completedFuture(step).thenCompose(Supplier::get);
+    }
+
+    /** Applies the step to its own result until that is final. */
+    public <T> CompletableFuture<T> iterate(T first, Predicate<T> isFinal, Function<T, CompletionStage<T>> step) {
+        return Stages.of(result -> iterate(first, isFinal, step, result));
+    }
+
+    private <T> void iterate(
+            T value, Predicate<T> isFinal, Function<T, CompletionStage<T>> step, CompletableFuture<T> result) {
+        if (isFinal.test(value)) {
+            result.complete(value);
+        } else {
+            loop.onComplete(
+                    attempt(() -> step.apply(value)),
+                    next -> iterate(next, isFinal, step, result),
+                    result::completeExceptionally);
+        }
+    }
+
+    /** Repeats a step after any failure but a {@link Halt}, for at most this long. */
+    public <T> CompletableFuture<T> retry(long forMs, Supplier<? extends CompletionStage<T>> step) {
+        long deadlineMs = loop.elapsedMs() + forMs;
+        return this.<T>on(attempt(step))
+                .exceptionallyCompose(failure -> failure instanceof Halt || loop.elapsedMs() >= deadlineMs
+                        ? CompletableFuture.failedFuture(failure)
+                        : delay(RETRY_MS).thenCompose(later -> retry(deadlineMs - loop.elapsedMs(), step)));
+    }
+
+    /** Runs the task for each item, at most {@code limit} at a time. The results are in the items' order. */
+    public <T, R> CompletableFuture<List<R>> each(
+            Collection<T> items, int limit, Function<T, ? extends CompletionStage<R>> task) {
+        Gate gate = new Gate(this, limit);
+        return Tasks.all(
+                items.stream().map(item -> gate.<R>run(() -> task.apply(item))).toList());
+    }
+
+    /** Runs a bounded number of tasks at a time, and the others in order. */
+    public static final class Gate {
+        private final Flow flow;
+        private final Deque<Runnable> waiting = new ArrayDeque<>();
+        private int free;
+
+        public Gate(Flow flow, int limit) {
+            this.flow = flow;
+            this.free = limit;
+        }
+
+        public <T> CompletableFuture<T> run(Supplier<? extends CompletionStage<T>> task) {
+            CompletableFuture<T> result = new CompletableFuture<>();
+            waiting.add(() -> Stages.forward(
+                    flow.<T>on(attempt(task)).whenComplete((value, failure) -> {
+                        free++;
+                        admit();
+                    }),
+                    result));
+            admit();
+            return result;
+        }
+
+        private void admit() {
+            if (free > 0 && !waiting.isEmpty()) {
+                free--;
+                waiting.remove().run();
+            }
+        }
+    }
+}

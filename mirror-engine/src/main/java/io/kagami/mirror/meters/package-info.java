@@ -1,0 +1,2 @@
+/** The metrics of a mirror. */
+package io.kagami.mirror.meters;

@@ -1,0 +1,71 @@
+package io.kagami.mirror.core.config;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.config.ConfigRules.Action;
+import io.kagami.mirror.core.config.ConfigRules.Change;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ConfigRulesTest {
+    private static final Map<String, String> DEFAULTS =
+            Map.of("retention.ms", "1000", "retention.bytes", "-1", "cleanup.policy", "delete", "segment.bytes", "99");
+
+    private static List<Change> compare(Map<String, String> source, Map<String, String> here, boolean accepted) {
+        return ConfigRules.compare(
+                source,
+                here,
+                Set.of("min.insync.replicas")::contains,
+                accepted,
+                DEFAULTS::get,
+                (key, value) -> DEFAULTS.containsKey(key) ? null : "there is no such key");
+    }
+
+    @Test
+    void whatWasSetChangedOrRemovedThereIsSetChangedOrRemovedHereKeyByKey() {
+        List<Change> changes = compare(
+                Map.of("segment.bytes", "5", "min.insync.replicas", "2", "foreign.key", "x", "retention.bytes", "-1"),
+                Map.of("segment.bytes", "7", "retention.ms", "10", "min.insync.replicas", "1", "retention.bytes", "-1"),
+                false);
+        assertThat(changes)
+                .containsExactly(
+                        new Change("foreign.key", "x", Action.REFUSED, "there is no such key"),
+                        new Change("retention.ms", null, Action.APPLY, null),
+                        new Change("segment.bytes", "5", Action.APPLY, null));
+    }
+
+    /** {@code -}: no override. */
+    @ParameterizedTest
+    @CsvSource(
+            nullValues = "-",
+            value = {
+                "retention.ms,    -,       500,            HELD",
+                "retention.ms,    -,       1000,           APPLY",
+                "retention.ms,    -,       -1,             APPLY",
+                "retention.ms,    5000,    -,              HELD",
+                "retention.ms,    500,     -,              APPLY",
+                "retention.ms,    -1,      5000,           HELD",
+                "retention.bytes, -,       1,              HELD",
+                "retention.bytes, 10,      9,              HELD",
+                "retention.bytes, 10,      -,              APPLY",
+                "cleanup.policy,  compact, delete,         HELD",
+                "cleanup.policy,  compact, 'compact,delete', HELD",
+                "cleanup.policy,  compact, -,              HELD",
+                "cleanup.policy,  -,       compact,        APPLY",
+                "cleanup.policy,  -,       'compact, delete', APPLY",
+                "cleanup.policy,  'compact,delete', delete, APPLY",
+                "segment.bytes,   100,     1,              APPLY",
+            })
+    void whatMayRemoveRecordsIsHeldUntilItIsAccepted(String key, String here, String there, Action expected) {
+        Map<String, String> before = here == null ? Map.of() : Map.of(key, here);
+        Map<String, String> after = there == null ? Map.of() : Map.of(key, there);
+        List<Change> changes = compare(after, before, false);
+        assertThat(changes).hasSize(1);
+        assertThat(changes.get(0).action()).isEqualTo(expected);
+        assertThat(compare(after, before, true)).containsExactly(new Change(key, there, Action.APPLY, null));
+    }
+}
