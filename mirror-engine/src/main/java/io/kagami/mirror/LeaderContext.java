@@ -1,8 +1,8 @@
 package io.kagami.mirror;
 
+import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.MirrorMeters;
-import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.MirrorJournal;

@@ -1,18 +1,18 @@
 package io.kagami.mirror;
 
-import io.kagami.mirror.loop.MirrorExecutor;
-import io.kagami.mirror.config.MirrorConfig;
-import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.config.EngineOptions;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
+import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.start.LeftOut;
-import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.core.start.LeftOut;
+import io.kagami.mirror.core.start.StartOffsets;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.Leadership;

@@ -1,8 +1,8 @@
 package io.kagami.mirror;
 
-import io.kagami.mirror.loop.Windows;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.loop.Windows;
 import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;

@@ -1,8 +1,8 @@
 package io.kagami.broker.config;
 
 import io.kagami.broker.cluster.Cluster;
-import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorResource;

@@ -2,10 +2,10 @@ package io.kagami.mirror.align;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.align.CutSearch;
-import io.kagami.mirror.core.align.CutSearch.Step;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.TailSearch;
+import io.kagami.mirror.core.align.CutSearch;
+import io.kagami.mirror.core.align.CutSearch.Step;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.config;
 
 import io.kagami.mirror.core.ByteRate;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.fetch.FetchPlan;
 import io.kagami.mirror.core.start.StartPosition;
-import io.kagami.mirror.core.TopicSelector;
 import io.kagami.protocol.PatternList;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.config.KeyReview;

@@ -1,7 +1,6 @@
 package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.forward.ForwardCommand;
 import io.kagami.mirror.coordinator.forward.ForwardReport;
@@ -32,6 +31,7 @@ import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PartitionLeaders;

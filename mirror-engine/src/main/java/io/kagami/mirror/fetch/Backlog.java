@@ -2,13 +2,13 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
-import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.core.fetch.BatchSpan;
 import io.kagami.mirror.core.fetch.FetchSession.Slot;
 import io.kagami.mirror.core.fetch.LogDensity;
 import io.kagami.mirror.core.fetch.RangePlan;
 import io.kagami.mirror.core.fetch.RangePlan.Range;
 import io.kagami.mirror.core.fetch.RangeWaste;
+import io.kagami.mirror.loop.Moment;
 import io.kagami.protocol.records.RecordSlices;
 import java.nio.ByteBuffer;
 import java.util.Optional;

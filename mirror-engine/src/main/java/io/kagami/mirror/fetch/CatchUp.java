@@ -2,8 +2,6 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
-import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.core.fetch.FetchPlan;
 import io.kagami.mirror.core.fetch.FetchSession;
 import io.kagami.mirror.core.fetch.FetchSession.Plan;
@@ -12,6 +10,8 @@ import io.kagami.mirror.core.fetch.LinkWindow;
 import io.kagami.mirror.core.fetch.LogDensity;
 import io.kagami.mirror.core.fetch.RangePlan.Range;
 import io.kagami.mirror.fetch.Backlog.Requested;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.source.FetchRequests;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;

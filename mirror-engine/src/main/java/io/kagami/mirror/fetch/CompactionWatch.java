@@ -1,11 +1,11 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.align.LedgerEntry.Kind;
+import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.SyncedOffsets;
 import java.time.Instant;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.fetch;
 
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.fetch.LinkWindow;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.fetch.LinkWindow;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.source.FetchRequests;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.client.Connection;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.fetch.FetchPlan;
 import io.kagami.mirror.core.fetch.FetchSession.Slot;
-import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceCluster.Leader;

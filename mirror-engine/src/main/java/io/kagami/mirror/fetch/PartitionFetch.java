@@ -2,12 +2,12 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.loop.Moment;
-import io.kagami.mirror.core.fetch.HoleCheck;
-import io.kagami.mirror.core.fetch.LogDensity;
 import io.kagami.mirror.core.OffsetRules;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.fetch.HoleCheck;
+import io.kagami.mirror.core.fetch.LogDensity;
 import io.kagami.mirror.core.fetch.SourceMark;
+import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import java.util.Collection;
 import java.util.HashMap;

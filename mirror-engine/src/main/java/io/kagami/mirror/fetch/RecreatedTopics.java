@@ -2,9 +2,9 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.align.LedgerEntry.Kind;
-import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import java.util.Optional;
 import org.slf4j.Logger;

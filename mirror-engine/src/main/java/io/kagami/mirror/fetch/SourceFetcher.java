@@ -2,8 +2,6 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
-import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.fetch.AnswerSize;
 import io.kagami.mirror.core.fetch.FetchPlan;
@@ -11,6 +9,8 @@ import io.kagami.mirror.core.fetch.FetchSession;
 import io.kagami.mirror.core.fetch.FetchSession.Plan;
 import io.kagami.mirror.core.fetch.FetchSession.Slot;
 import io.kagami.mirror.core.fetch.LinkWindow;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.source.FetchRequests;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;

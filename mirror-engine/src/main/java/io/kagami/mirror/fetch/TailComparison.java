@@ -2,8 +2,8 @@ package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.TailSearch.Verdict;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.forward;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.WriteLease;
 import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.SourceCluster;
 

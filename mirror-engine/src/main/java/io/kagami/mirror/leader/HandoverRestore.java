@@ -3,11 +3,11 @@ package io.kagami.mirror.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.BatchHeader;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;

@@ -1,13 +1,13 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.stop.Progress;
 import io.kagami.mirror.core.lag.Stall;
+import io.kagami.mirror.core.stop.Progress;
 import io.kagami.mirror.fetch.PartitionFetch;
 import io.kagami.mirror.fetch.SessionMeasurement;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;

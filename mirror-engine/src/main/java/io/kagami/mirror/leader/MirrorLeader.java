@@ -1,9 +1,7 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.align.Alignment;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
@@ -14,6 +12,8 @@ import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.fetch.PartitionFetch;
 import io.kagami.mirror.forward.ForwardLeader;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.ClientWrite;

@@ -2,7 +2,6 @@ package io.kagami.mirror.leader;
 
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.Alignment;
 import io.kagami.mirror.align.AlignmentOwner;
@@ -21,6 +20,7 @@ import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.PartitionFetch;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;

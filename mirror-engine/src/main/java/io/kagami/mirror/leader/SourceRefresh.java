@@ -1,8 +1,8 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.TopicDelta;
 import io.kagami.mirror.source.SourceCluster;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,12 +1,12 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.Failpoint;
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.stop.StopSequence;
 import io.kagami.mirror.core.stop.StopSequence.At;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LocalPartitions.Position;

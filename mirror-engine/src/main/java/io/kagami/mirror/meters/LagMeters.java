@@ -1,7 +1,7 @@
 package io.kagami.mirror.meters;
 
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.core.lag.Stall;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.Meter;
 import io.micrometer.core.instrument.MeterRegistry;

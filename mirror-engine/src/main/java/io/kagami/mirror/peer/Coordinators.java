@@ -1,7 +1,7 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import java.util.concurrent.CompletableFuture;

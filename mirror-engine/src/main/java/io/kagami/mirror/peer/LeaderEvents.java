@@ -1,8 +1,8 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.PartitionStatus;
 import java.util.HashSet;

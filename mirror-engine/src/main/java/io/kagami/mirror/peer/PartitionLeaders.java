@@ -1,12 +1,12 @@
 package io.kagami.mirror.peer;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Moment;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.loop.Moment;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
 import io.kagami.mirror.ports.Leadership;

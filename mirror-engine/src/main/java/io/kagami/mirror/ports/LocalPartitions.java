@@ -2,8 +2,8 @@ package io.kagami.mirror.ports;
 
 import io.kagami.log.StartDigest;
 import io.kagami.log.core.ProducerEntry;
-import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.align.Salvaged;
+import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;

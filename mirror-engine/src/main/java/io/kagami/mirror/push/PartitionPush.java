@@ -2,14 +2,14 @@ package io.kagami.mirror.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.meters.LagMeters;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
-import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;

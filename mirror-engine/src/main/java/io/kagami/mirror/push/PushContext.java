@@ -1,10 +1,10 @@
 package io.kagami.mirror.push;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.WriteLease;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;

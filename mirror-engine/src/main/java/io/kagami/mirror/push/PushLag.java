@@ -1,8 +1,8 @@
 package io.kagami.mirror.push;
 
 import io.kagami.log.LogView;
-import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;

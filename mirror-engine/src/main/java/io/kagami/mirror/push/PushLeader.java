@@ -2,15 +2,15 @@ package io.kagami.mirror.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.core.Completeness;
-import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.meters.LagMeters;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.Refused;

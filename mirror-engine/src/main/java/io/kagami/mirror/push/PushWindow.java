@@ -1,9 +1,9 @@
 package io.kagami.mirror.push;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.push.ChunkEncoder.Chunk;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

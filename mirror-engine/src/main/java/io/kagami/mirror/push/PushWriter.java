@@ -1,10 +1,10 @@
 package io.kagami.mirror.push;
 
 import io.kagami.log.core.BatchHeader;
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
 import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;

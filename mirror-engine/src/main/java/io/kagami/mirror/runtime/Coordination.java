@@ -1,9 +1,9 @@
 package io.kagami.mirror.runtime;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.MirrorCoordinator;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.OpenRequests;
 import io.kagami.mirror.ports.LocalCluster.Refused;

@@ -1,12 +1,12 @@
 package io.kagami.mirror.runtime;
 
-import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.leader.MirrorLeader;
 import io.kagami.mirror.leader.SourceRefresh;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.CoordinatorLink;
 import io.kagami.mirror.peer.LeaderCalls;

@@ -1,22 +1,22 @@
 package io.kagami.mirror.runtime;
 
-import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorEngine;
-import io.kagami.mirror.loop.MirrorLoop;
-import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.config.EngineOptions;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
-import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.forward.ForwardLeader;
+import io.kagami.mirror.loop.MirrorLoop;
+import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.peer.MirrorPeers;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.client.Connection;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.client.ClusterClient;

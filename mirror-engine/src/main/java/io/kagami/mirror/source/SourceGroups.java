@@ -1,10 +1,10 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Windows;
-import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.source;
 
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.Texts;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.admin.AdminDriver.Batch;
 import io.kagami.protocol.client.admin.AdminDriver.Job;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.source;
 
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.Texts;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;

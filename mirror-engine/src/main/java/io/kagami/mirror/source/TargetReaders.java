@@ -1,9 +1,9 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
-import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.SourceMembers.Members;

@@ -2,8 +2,8 @@ package io.kagami.mirror.source;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.core.config.TargetConfigs;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.ConfigEntry;
 import io.kagami.protocol.client.admin.LogCalls;

@@ -1,7 +1,7 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.Optional;

@@ -1,14 +1,14 @@
 package io.kagami.mirror.sync;
 
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.acl.AccessComparison;
 import io.kagami.mirror.core.acl.AclPlan;
 import io.kagami.mirror.core.acl.AclScope;
 import io.kagami.mirror.core.acl.DestinationAcls;
 import io.kagami.mirror.core.acl.SourceAcls;
+import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;

@@ -1,12 +1,12 @@
 package io.kagami.mirror.sync;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.Arrival;

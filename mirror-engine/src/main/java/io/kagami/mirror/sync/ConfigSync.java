@@ -1,14 +1,14 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.core.config.ConfigRules.Action;
 import io.kagami.mirror.core.config.ConfigRules.Change;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;

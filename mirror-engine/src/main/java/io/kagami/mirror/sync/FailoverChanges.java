@@ -2,11 +2,11 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.group.SyncedOffset;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;

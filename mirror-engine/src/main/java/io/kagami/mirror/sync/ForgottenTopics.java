@@ -1,9 +1,9 @@
 package io.kagami.mirror.sync;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.SourceCluster;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.sync;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.group.SyncedOffset.State;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroupConfigs;
 import io.kagami.mirror.source.SourceCluster;

@@ -1,16 +1,16 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.group.GroupRules.Verdict;
-import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.group.SyncedOffset.State;
-import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.sync;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceMembers;

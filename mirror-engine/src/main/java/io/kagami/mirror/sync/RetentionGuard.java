@@ -1,9 +1,9 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.RetentionRules;
-import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.status.RetentionCheck;
 import java.util.ArrayList;
 import java.util.List;

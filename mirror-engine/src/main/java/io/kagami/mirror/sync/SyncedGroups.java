@@ -1,8 +1,8 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.core.group.SyncedOffset;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.LongNames;
 import java.util.Collection;

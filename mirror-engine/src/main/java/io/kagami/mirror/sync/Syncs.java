@@ -1,13 +1,13 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.config.MirrorKey;
-import io.kagami.mirror.meters.MirrorMeters;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.group.SyncedOffset;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;

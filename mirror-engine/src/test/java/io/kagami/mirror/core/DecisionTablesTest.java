@@ -1,10 +1,5 @@
 package io.kagami.mirror.core;
 
-import io.kagami.mirror.core.group.GroupDifference;
-import io.kagami.mirror.core.lag.Stall;
-import io.kagami.mirror.core.fetch.SourceMark;
-import io.kagami.mirror.core.fetch.BatchRules;
-import io.kagami.mirror.core.fetch.FetchPlan;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -12,6 +7,11 @@ import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.mirror.core.EpochFence.Action;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.OffsetRules.Verdict;
+import io.kagami.mirror.core.fetch.BatchRules;
+import io.kagami.mirror.core.fetch.FetchPlan;
+import io.kagami.mirror.core.fetch.SourceMark;
+import io.kagami.mirror.core.group.GroupDifference;
+import io.kagami.mirror.core.lag.Stall;
 import io.kagami.mirror.core.role.MetadataDiff;
 import io.kagami.mirror.core.role.MetadataDiff.Finding;
 import io.kagami.mirror.core.role.RoleFlags;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.core;
 
-import io.kagami.mirror.core.align.CutSearch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.KnownCommon.Memory;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
+import io.kagami.mirror.core.align.CutSearch;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

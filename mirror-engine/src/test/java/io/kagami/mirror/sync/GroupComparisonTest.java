@@ -4,13 +4,13 @@ import static io.kagami.mirror.Ports.port;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.LeaderContext;
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.config.EngineOptions;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalCluster;

@@ -2,8 +2,8 @@ package io.kagami.broker.api.admin;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.TopicSelector;
 import java.util.Collection;
 import java.util.List;

@@ -1,9 +1,9 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
-import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.Recreation;

@@ -1,14 +1,14 @@
 package io.kagami.broker.core.mirror;
 
 import io.kagami.broker.core.cluster.Incident;
-import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.align.Salvaged;
+import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.start.LeftOut;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
-import io.kagami.mirror.core.align.Salvaged;
 import io.kagami.protocol.JsonText;
 import java.util.LinkedHashMap;
 import java.util.List;

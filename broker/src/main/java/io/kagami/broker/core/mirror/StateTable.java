@@ -2,10 +2,10 @@ package io.kagami.broker.core.mirror;
 
 import io.kagami.mirror.core.Completeness;
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.core.lag.LagClock;
-import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
+import io.kagami.mirror.core.lag.LagClock;
+import io.kagami.mirror.core.lag.LagSample;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

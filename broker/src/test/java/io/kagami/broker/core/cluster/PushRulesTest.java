@@ -2,13 +2,13 @@ package io.kagami.broker.core.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.Push.Stage;
 import io.kagami.mirror.core.push.PushProgress;
-import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.Recreation;

@@ -17,7 +17,10 @@ class LifecycleMutantsTest {
             mutant(
                     "a receipt shows a loss as 0",
                     Invariant.HONEST_RECEIPT,
-                    edit("mirror/core/stop/StopFigures", "Math.max(0, sourceEnd - end)", "Math.max(0, end - sourceEnd)")),
+                    edit(
+                            "mirror/core/stop/StopFigures",
+                            "Math.max(0, sourceEnd - end)",
+                            "Math.max(0, end - sourceEnd)")),
             mutant(
                     "a stop does not reserve the mirrored producer IDs",
                     Invariant.FRESH_PRODUCER_IDS,

@@ -5,8 +5,8 @@ import static io.kagami.sim.mirror.MovingMember.TOPIC;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.Desired;
-import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirroredCut;

@@ -6,8 +6,8 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
 import io.kagami.mirror.ports.LocalGroups.At;

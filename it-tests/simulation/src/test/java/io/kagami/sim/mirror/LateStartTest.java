@@ -5,14 +5,14 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.mirror.core.start.LeftOut;
-import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
-import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.sim.source.SourceLog;

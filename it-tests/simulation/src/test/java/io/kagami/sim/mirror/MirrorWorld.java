@@ -2,10 +2,10 @@ package io.kagami.sim.mirror;
 
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.mirror.core.config.ConfigRules;
-import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.SourceLog.Batch;

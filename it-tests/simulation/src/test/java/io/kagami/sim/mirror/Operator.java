@@ -2,8 +2,8 @@ package io.kagami.sim.mirror;
 
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.cli.CliAccess;
-import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.JsonText;

@@ -7,8 +7,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.MirrorMessages.MirrorSync;

@@ -2,8 +2,8 @@ package io.kagami.sim.push;
 
 import static io.kagami.sim.mirror.Operator.ok;
 
-import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;

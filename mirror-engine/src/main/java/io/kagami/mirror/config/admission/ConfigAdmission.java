@@ -1,9 +1,9 @@
 package io.kagami.mirror.config.admission;
 
-import io.kagami.mirror.config.MirrorConfig;
-import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorConfigReader;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.credentials.SecretReuse;

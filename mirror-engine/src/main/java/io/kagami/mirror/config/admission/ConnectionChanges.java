@@ -1,8 +1,8 @@
 package io.kagami.mirror.config.admission;
 
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
-import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.security.SecurityChanges;

@@ -2,15 +2,15 @@ package io.kagami.mirror.coordinator.forward;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;

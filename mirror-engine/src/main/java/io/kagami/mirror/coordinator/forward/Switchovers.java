@@ -1,12 +1,12 @@
 package io.kagami.mirror.coordinator.forward;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
-import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.Forwarding.Stage;
+import io.kagami.mirror.core.stop.Drain;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;

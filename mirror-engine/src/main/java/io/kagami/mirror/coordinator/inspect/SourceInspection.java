@@ -1,8 +1,8 @@
 package io.kagami.mirror.coordinator.inspect;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.source.SourceCluster;

@@ -1,17 +1,17 @@
 package io.kagami.mirror.coordinator.inspect;
 
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.coordinator.start.ExistingTopicCheck;
 import io.kagami.mirror.coordinator.start.TopicStarter;
-import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.RemoteSizes;

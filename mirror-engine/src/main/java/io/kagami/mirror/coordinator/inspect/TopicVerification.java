@@ -2,8 +2,8 @@ package io.kagami.mirror.coordinator.inspect;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.coordinator.lag;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.StopFigures;
 import io.kagami.mirror.ports.LagStore;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.coordinator.operation;
 
-import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.core.stop.Drain;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

@@ -1,14 +1,14 @@
 package io.kagami.mirror.coordinator.push;
 
-import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.core.start.LeftOut;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.push.PushProgress;
-import io.kagami.mirror.core.stop.Receipt;
-import io.kagami.mirror.core.stop.ReceiptGroups;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.group.SyncedOffset;
+import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.start.LeftOut;
+import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.core.stop.ReceiptGroups;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;

@@ -3,14 +3,14 @@ package io.kagami.mirror.coordinator.push;
 import static io.kagami.mirror.coordinator.push.PushPeers.GROUPS_AT_ONCE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
+import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.coordinator.push;
 
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.coordinator.operation.Operation;
-import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.TargetConfigs;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.source.SourceSizes;
 import io.kagami.protocol.status.Notice;

@@ -2,7 +2,6 @@ package io.kagami.mirror.coordinator.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.Runner;
 import io.kagami.mirror.coordinator.operation.Steps;
@@ -10,6 +9,7 @@ import io.kagami.mirror.coordinator.push.core.HandoverState;
 import io.kagami.mirror.coordinator.push.core.HandoverState.Step;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.push.Push.Stage;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.MirrorOperation.State;

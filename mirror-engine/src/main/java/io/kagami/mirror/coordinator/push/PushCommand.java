@@ -2,18 +2,18 @@ package io.kagami.mirror.coordinator.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.core.push.TargetMemory;
-import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;

@@ -2,14 +2,14 @@ package io.kagami.mirror.coordinator.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.core.config.TargetConfigs;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.core.push.TargetMemory;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.Leadership;

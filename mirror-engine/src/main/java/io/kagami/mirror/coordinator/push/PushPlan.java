@@ -2,17 +2,17 @@ package io.kagami.mirror.coordinator.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
 import io.kagami.mirror.core.push.PushProgress;
-import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.Recreation;
 import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
 import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.peer.PushCalls.Survey;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;

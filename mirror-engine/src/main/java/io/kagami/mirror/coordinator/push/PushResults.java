@@ -1,7 +1,7 @@
 package io.kagami.mirror.coordinator.push;
 
-import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorError;

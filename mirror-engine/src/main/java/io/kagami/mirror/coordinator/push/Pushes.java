@@ -2,13 +2,13 @@ package io.kagami.mirror.coordinator.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.LocalPushes.StageChange;

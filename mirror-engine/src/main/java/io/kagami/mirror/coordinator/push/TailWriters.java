@@ -2,8 +2,8 @@ package io.kagami.mirror.coordinator.push;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerAlias;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.RangeReader;

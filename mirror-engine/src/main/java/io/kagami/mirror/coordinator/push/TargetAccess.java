@@ -1,11 +1,11 @@
 package io.kagami.mirror.coordinator.push;
 
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.acl.AccessComparison;
 import io.kagami.mirror.core.acl.AclScope;
 import io.kagami.mirror.core.acl.DestinationAcls;
 import io.kagami.mirror.core.acl.SourceAcls;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.source.SourceSecurity;
 import io.kagami.protocol.acl.Acl;

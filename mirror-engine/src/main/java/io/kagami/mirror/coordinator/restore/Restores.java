@@ -2,14 +2,14 @@ package io.kagami.mirror.coordinator.restore;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Runner;
 import io.kagami.mirror.coordinator.operation.Steps;
 import io.kagami.mirror.coordinator.restore.core.RefillProgress;
 import io.kagami.mirror.core.role.TopicRole.Refill;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;

@@ -1,14 +1,14 @@
 package io.kagami.mirror.coordinator.start;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.MirrorExecutor;
-import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.MetadataDiff;
 import io.kagami.mirror.core.role.MetadataDiff.Finding;
+import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;

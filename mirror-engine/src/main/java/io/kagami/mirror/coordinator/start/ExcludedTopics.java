@@ -1,9 +1,9 @@
 package io.kagami.mirror.coordinator.start;
 
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.Command;

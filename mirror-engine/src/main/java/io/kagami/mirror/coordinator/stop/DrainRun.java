@@ -1,7 +1,6 @@
 package io.kagami.mirror.coordinator.stop;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.forward.ForwardReport;
 import io.kagami.mirror.coordinator.forward.Switchovers;
@@ -14,6 +13,7 @@ import io.kagami.mirror.coordinator.stop.core.DrainRound;
 import io.kagami.mirror.coordinator.stop.core.DrainState;
 import io.kagami.mirror.coordinator.stop.core.DrainState.Step;
 import io.kagami.mirror.core.stop.Drain;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;

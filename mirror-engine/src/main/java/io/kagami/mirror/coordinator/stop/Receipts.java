@@ -1,21 +1,21 @@
 package io.kagami.mirror.coordinator.stop;
 
-import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.lag.LagMemory;
 import io.kagami.mirror.coordinator.start.LeftOutRanges;
-import io.kagami.mirror.core.align.CopyBack;
-import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.core.start.StartOffsets;
+import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import io.kagami.mirror.core.stop.ReceiptGroups;
-import io.kagami.mirror.core.RetryPolicy;
-import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.mirror.core.stop.StopFigures;
+import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;

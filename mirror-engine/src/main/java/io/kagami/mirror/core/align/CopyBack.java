@@ -1,8 +1,8 @@
 package io.kagami.mirror.core.align;
 
-import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.Failure;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.LastPosition;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;

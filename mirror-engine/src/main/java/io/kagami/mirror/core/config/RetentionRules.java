@@ -1,8 +1,8 @@
 package io.kagami.mirror.core.config;
 
-import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.mirror.core.config.ConfigRules.Action;
 import io.kagami.mirror.core.config.ConfigRules.Change;
+import io.kagami.mirror.core.start.StartOffsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;

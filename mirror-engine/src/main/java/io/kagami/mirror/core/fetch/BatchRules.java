@@ -1,9 +1,9 @@
 package io.kagami.mirror.core.fetch;
 
-import io.kagami.mirror.core.EpochFence;
-import io.kagami.mirror.core.Failure;
 import io.kagami.log.core.BatchWalker.Walk;
+import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.EpochFence.Action;
+import io.kagami.mirror.core.Failure;
 import io.kagami.protocol.status.StatusCode;
 
 /** May the batches of an answer be appended? Asked after the walk (length, magic, CRC, order) and before the append. */

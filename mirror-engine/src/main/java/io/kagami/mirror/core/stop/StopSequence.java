@@ -1,8 +1,9 @@
 package io.kagami.mirror.core.stop;
 
-import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.EpochFence;
+import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.RetryPolicy;
+
 /**
  * How a mirror partition becomes an ordinary one, once its fetcher is removed: six steps, each durable before the next, none skipped. A value;
  * every event yields the next one. Begun anew after a crash at any point it ends the same, because each step finds what it did before: the

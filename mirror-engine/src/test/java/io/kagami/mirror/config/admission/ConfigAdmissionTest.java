@@ -1,10 +1,10 @@
 package io.kagami.mirror.config.admission;
 
-import io.kagami.mirror.config.MirrorConfig;
-import io.kagami.mirror.config.MirrorKey;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.security.ClientSecurity;

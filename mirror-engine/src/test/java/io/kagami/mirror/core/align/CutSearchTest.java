@@ -2,9 +2,9 @@ package io.kagami.mirror.core.align;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import io.kagami.mirror.core.align.CutSearch.Local;
 import io.kagami.mirror.core.align.CutSearch.Step;
-import io.kagami.mirror.core.OffsetRules.EpochAnswer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;

@@ -1,10 +1,10 @@
 package io.kagami.mirror.core.start;
 
-import io.kagami.mirror.core.TopicSelector;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.core.TopicSelector;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;

@@ -1,8 +1,8 @@
 package io.kagami.mirror.core.stop;
 
-import io.kagami.mirror.core.group.GroupDifference;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;

@@ -1,9 +1,9 @@
 package io.kagami.mirror.core.stop;
 
-import io.kagami.mirror.core.LastPosition;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.stop.StopSequence.At;
 import io.kagami.mirror.core.stop.StopSequence.Step;
 import java.util.ArrayList;

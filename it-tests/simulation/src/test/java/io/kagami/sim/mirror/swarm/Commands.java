@@ -1,9 +1,9 @@
 package io.kagami.sim.mirror.swarm;
 
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.mirror.MirrorWorld;

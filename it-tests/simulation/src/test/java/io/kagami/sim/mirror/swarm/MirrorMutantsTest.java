@@ -307,7 +307,10 @@ class MirrorMutantsTest {
                             "broker/mirror/ports/LocalBroker",
                             "reset -> replicated(local)",
                             "reset -> CompletableFuture.completedFuture(position(local, local.view()))"),
-                    edit("mirror/core/stop/StopSequence", "if (at.highWatermark() < at.endOffset()) {", "if (false) {")));
+                    edit(
+                            "mirror/core/stop/StopSequence",
+                            "if (at.highWatermark() < at.endOffset()) {",
+                            "if (false) {")));
 
     private static Mutant mutant(String name, Invariant expected, LongConsumer simulation, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), simulation, List.of(edits));
