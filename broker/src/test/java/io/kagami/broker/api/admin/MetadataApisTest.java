@@ -8,6 +8,7 @@ import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.cluster.Releases;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.core.cluster.MirrorRecord.DesiredSet;
@@ -273,7 +274,12 @@ class MetadataApisTest {
                         Errors.UNKNOWN_TOPIC_ID.code());
         assertThat(answer.responses().iterator().next().errorMessage()).contains("west");
         assertThat(cluster.image().topics()).containsOnlyKeys("copied");
-        cluster.propose(new DesiredSet("west", List.of("copied"), Desired.STOPPED, Set.of()));
+        cluster.propose(new DesiredSet("west", List.of("copied"), Desired.STOPPED, Set.of()))
+                .toCompletableFuture()
+                .join();
+        ask(new DeleteTopicsRequestData().setTopicNames(List.of("copied")), 5);
+        assertThat(cluster.image().topics()).as("while it is stopping").containsOnlyKeys("copied");
+        Releases.of(cluster, "copied");
         ask(new DeleteTopicsRequestData().setTopicNames(List.of("copied")), 5);
         assertThat(cluster.image().topics()).isEmpty();
     }
