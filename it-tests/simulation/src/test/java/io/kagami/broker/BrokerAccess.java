@@ -50,6 +50,11 @@ public final class BrokerAccess {
         return (Repairs) field(broker, "repairs");
     }
 
+    /** The offset of the follower's last fetch, as its leader knows it. */
+    public static long acknowledgedOffset(ReplicaState state, int follower) {
+        return (long) field(((Map<?, ?>) field(state, "followers")).get(follower), "endOffset");
+    }
+
     /** @param proposed the broker epochs of the members of an ISR change that awaits its outcome */
     public record Leadership(PartitionId id, PartitionImage image, Map<Integer, Long> proposed) {}
 

@@ -58,7 +58,10 @@ final class Commands {
     void start(Order order) {
         pending++;
         world.source.env.after(0, () -> {
-            world.attempt(() -> run(order));
+            world.attempt(() -> {
+                run(order);
+                order.topics().forEach(this::checkGuard);
+            });
             pending--;
         });
     }
@@ -154,7 +157,7 @@ final class Commands {
     }
 
     /** While Kagami lacks records that it has had, even the dry run of a failover must ask for {@code --force}. */
-    void checkGuard(String topic) {
+    private void checkGuard(String topic) {
         Object before = commandsOf(topic);
         if (lacksCopiedRecords(topic)) {
             MirrorResponse preview = send(Order.of(Command.FAILOVER, topic).dryRun());

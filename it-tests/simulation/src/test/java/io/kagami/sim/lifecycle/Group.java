@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
+import java.util.TreeMap;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
@@ -59,7 +60,7 @@ final class Group {
         process(
                 partition,
                 commit == null ? 0 : commit.offset(),
-                world.visibleOnSource(partition).headMap(end, false),
+                new TreeMap<>(world.visibleOnSource(partition).headMap(end)),
                 "the source");
         world.source.groups.commit(ID, partition.topic(), partition.partition(), end, -1);
     }

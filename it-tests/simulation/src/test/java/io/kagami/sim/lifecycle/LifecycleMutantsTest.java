@@ -55,7 +55,12 @@ class LifecycleMutantsTest {
             mutant(
                     "topics.exclude pauses a forwarded topic",
                     Invariant.OPEN_FORWARDING,
-                    edit("mirror/coordinator/ExcludedTopics", "!topic.isForwarded()", "true")));
+                    edit("mirror/coordinator/ExcludedTopics", "!topic.isForwarded()", "true"),
+                    // The later guard against the same fault.
+                    edit(
+                            "broker/core/cluster/ClusterRules",
+                            "record.desired() == Desired.PAUSED && topic.forwarded()",
+                            "false")));
 
     private static Mutant mutant(String name, Invariant expected, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.run(seed, outcome -> {}), List.of(edits));

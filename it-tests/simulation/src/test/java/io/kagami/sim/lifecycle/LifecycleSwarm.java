@@ -87,6 +87,8 @@ final class LifecycleSwarm {
                 Faults.RECOVERY_MS, () -> !faultsRun && sourceFaults.haveEnded(), () -> "The faults do not end");
         faults.repairAll();
         traffic.hold();
+        Health.awaitRecovery(world.simulated);
+        liftThrottle();
         commands.awaitIdle();
         Health.awaitRecovery(world.simulated);
         // The operator's file has no throttle and excludes nothing.
@@ -141,9 +143,6 @@ final class LifecycleSwarm {
             }
             world.simulated.scheduler().awaitUntil(random.nextInt(RESPONSE_MS_MAX), commands::areIdle);
         }
-        if (!faultsRun) {
-            world.attempt(() -> commands.checkGuard(topic));
-        }
     }
 
     private void evictFiles() {
@@ -172,8 +171,16 @@ final class LifecycleSwarm {
         return !faultsRun && sourceFaults.haveEnded() && commands.areIdle() && Health.recovered(world.simulated);
     }
 
+    /** A restore waits for as long as it makes progress. */
+    private void liftThrottle() {
+        world.attempt(() -> world.mirror.operator.alter(Commands.THROTTLE, null));
+    }
+
     private void rehearse(Order order) {
         traffic.hold();
+        if (order.command() == Command.RESTORE) {
+            liftThrottle();
+        }
         world.mirror.run(SETTLE_MS);
         if (isCalm()) {
 

@@ -52,16 +52,16 @@ record Mix(
         }
         return new Mix(
                 nodes,
-                nodes == 1 ? 1 : pick(random, List.of(1, 2, 2)),
+                nodes == 1 ? 1 : pick(random, List.of(1, 2)),
                 commands,
                 faults,
                 some(random, SourceFaults.Kind.values()).stream()
                         .filter(kind -> kind != SourceFaults.Kind.UNCLEAN_ELECTION || random.nextBoolean())
                         .toList(),
-                pick(random, List.of(0, 20, 60)),
+                pick(random, List.of(0, 50, 120, 120)),
                 pick(random, List.of(0, 0, 2_000, 10_000)),
                 random.nextInt(4) > 0,
-                random.nextInt(3) == 0,
+                random.nextBoolean(),
                 Set.copyOf(some(random, Threshold.values())),
                 random.nextBoolean(),
                 pick(random, List.of(3_000, 600_000)));

@@ -2,6 +2,7 @@ package io.kagami.sim.world;
 
 import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.replication.ReplicaState;
 import io.kagami.broker.mirror.shard.LedShards;
@@ -13,10 +14,13 @@ import io.kagami.sim.runtime.Probe;
 import io.kagami.sim.runtime.Scheduler;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /** The rules that hold at each step of every simulation. A broken one loses a record only if a rare fault follows at once. */
@@ -28,6 +32,9 @@ final class StepAudit {
 
     private final Scheduler scheduler;
     private final List<Node> nodes;
+    private final Map<PartitionId, Committed> committed = new HashMap<>();
+
+    private record Committed(int leaderEpoch, long highWatermark) {}
 
     /** @param nodes a view of the cluster's nodes */
     StepAudit(Scheduler scheduler, List<Node> nodes) {
@@ -83,6 +90,10 @@ final class StepAudit {
         BrokerAccess.Leadership leader = BrokerAccess.leadership(state);
         PartitionImage image = leader.image();
         long highWatermark = state.watermarks().high();
+        Committed before = committed.put(leader.id(), new Committed(image.leaderEpoch(), highWatermark));
+        if (before != null && before.leaderEpoch() == image.leaderEpoch() && before.highWatermark() < highWatermark) {
+            checkAcknowledged(state, leader);
+        }
         for (Node node : nodes) {
             if (node.id() == image.leader() || !node.ready()) {
                 continue;
@@ -105,6 +116,18 @@ final class StepAudit {
                                     + highWatermark + ", but ends at "
                                     + replica.view().endOffset() + " on " + node + ": " + leader));
         }
+    }
+
+    /** The high watermark has just risen. */
+    private void checkAcknowledged(ReplicaState state, BrokerAccess.Leadership leader) {
+        Stream.concat(leader.image().isr().stream(), leader.proposed().keySet().stream())
+                .filter(member -> member != leader.image().leader())
+                .forEach(member -> require(
+                        BrokerAccess.acknowledgedOffset(state, member)
+                                >= state.watermarks().high(),
+                        Invariant.DURABILITY,
+                        () -> "The high watermark rises to "
+                                + state.watermarks().high() + " without node " + member + ": " + leader));
     }
 
     private void checkProducersEnd(PartitionLog log) {
