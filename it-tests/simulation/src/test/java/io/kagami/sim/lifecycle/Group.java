@@ -1,13 +1,11 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Invariant;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Set;
 import java.util.TreeMap;
@@ -51,15 +49,11 @@ final class Group {
         if (log == null) {
             return;
         }
-        var commit = world.source
-                .groups
-                .committed
-                .getOrDefault(ID, Map.of())
-                .get(new At(partition.topic(), partition.partition()));
+
         long end = Math.min(log.shown(), log.firstUnstable);
         process(
                 partition,
-                commit == null ? 0 : commit.offset(),
+                world.offsetOnSource(ID, partition),
                 new TreeMap<>(world.visibleOnSource(partition).headMap(end)),
                 "the source");
         world.source.groups.commit(ID, partition.topic(), partition.partition(), end, -1);
@@ -67,12 +61,23 @@ final class Group {
 
     void consumeOnKagami(TopicPartition partition) {
         int starts = history.starts(partition.topic());
+        long askedAtMs = world.nowMs();
         long committed = applications.committed(ID, partition.topic(), partition.partition());
         long end = applications.records.offset(partition, Records.LATEST, IsolationLevel.READ_COMMITTED);
         List<Record> visible = applications.records.consume(partition, 0, end);
         if (history.starts(partition.topic()) != starts) {
             return;
         }
+        history.lastStop(partition.topic())
+                .filter(stop -> stop.receipt != null
+                        && stop.receipt.drained()
+                        && stop.atMs < askedAtMs
+                        && !history.hasDiverged(partition))
+                .ifPresent(stop -> world.require(
+                        committed >= stop.groupOffsets.get(partition.partition()),
+                        Invariant.COMPLETE_DRAIN,
+                        () -> "The group was drained at " + stop.groupOffsets + ", and resumes " + partition + " at "
+                                + committed));
         process(partition, committed, LifecycleWorld.names(visible), "Kagami");
         try {
             applications.commit(ID, partition.topic(), partition.partition(), end);

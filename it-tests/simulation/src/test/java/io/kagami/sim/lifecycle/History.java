@@ -19,6 +19,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
@@ -40,6 +41,7 @@ final class History {
     private final Map<String, List<Stop>> stops = new HashMap<>();
     private final Map<String, Role> roles = new HashMap<>();
     private final Map<String, Integer> starts = new HashMap<>();
+    private final Map<TopicPartition, Map<Long, String>> transactional = new HashMap<>();
 
     /** The highest offset up to which Kagami has had the source's records since the topic's start. */
     private final Map<TopicPartition, Long> copied = new HashMap<>();
@@ -56,14 +58,21 @@ final class History {
         /** The source's logs at that moment, by partition. */
         final List<NavigableMap<Long, String>> source;
 
+        /** The group's offsets on the source at that moment, by partition. */
+        final List<Long> groupOffsets;
+
         /** Null until it is written. */
         Receipt receipt;
 
-        Stop(long id, long atMs, Map<TopicPartition, Long> copied, List<NavigableMap<Long, String>> source) {
-            this.id = id;
-            this.atMs = atMs;
-            this.copied = copied;
-            this.source = source;
+        Stop(LifecycleWorld world, TopicImage topic, Map<TopicPartition, Long> copied) {
+            List<TopicPartition> partitions = LifecycleWorld.partitions(topic.name());
+            this.id = topic.desiredIndex();
+            this.atMs = world.nowMs();
+            this.copied = Map.copyOf(copied);
+            this.source = partitions.stream().map(world::visibleOnSource).toList();
+            this.groupOffsets = partitions.stream()
+                    .map(partition -> world.offsetOnSource(Group.ID, partition))
+                    .toList();
         }
     }
 
@@ -82,6 +91,16 @@ final class History {
     void acknowledge(Write write, long offset) {
         write.offset = offset;
         write.acknowledgedAtMs = world.nowMs();
+    }
+
+    /** Kagami has acknowledged a record whose transaction may abort. */
+    void onTransactional(Write write, long offset) {
+        transactional.computeIfAbsent(write.partition, key -> new TreeMap<>()).put(offset, write.name);
+    }
+
+    /** Those that Kagami has acknowledged since the topic last followed the source. A handover keeps no aborted record. */
+    Map<Long, String> transactional(TopicPartition partition) {
+        return transactional.getOrDefault(partition, Map.of());
     }
 
     /** Null for a record that no application has written. */
@@ -140,15 +159,11 @@ final class History {
             }
             List<TopicPartition> partitions = LifecycleWorld.partitions(name);
             if (before.followsSource() && !role.followsSource()) {
-                stops.computeIfAbsent(name, key -> new ArrayList<>())
-                        .add(new Stop(
-                                topic.desiredIndex(),
-                                world.nowMs(),
-                                Map.copyOf(copied),
-                                partitions.stream().map(world::visibleOnSource).toList()));
+                stops.computeIfAbsent(name, key -> new ArrayList<>()).add(new Stop(world, topic, copied));
             } else if (role.followsSource() && !before.followsSource()) {
                 starts.merge(name, 1, Integer::sum);
                 partitions.forEach(copied::remove);
+                partitions.forEach(transactional::remove);
                 if (before == Role.HANDING_OVER) {
                     world.outcomes.accept(Outcome.HANDOVER);
                 }

@@ -98,9 +98,14 @@ final class KagamiProducer {
     }
 
     private void transact(Write write) {
+        int starts = history.starts(write.partition.topic());
         Applications.Transaction open = applications.begin(
                 kind.name(), write.partition.topic(), write.partition.partition(), Compression.NONE, () ->
                         new SimpleRecord[] {write.record()});
+        if (history.starts(write.partition.topic()) == starts
+                && !world.role(write.partition.topic()).followsSource()) {
+            history.onTransactional(write, open.firstOffset());
+        }
         world.simulated.sleep(world.random.nextInt(OPEN_MS_MAX));
         write.committable = world.random.nextBoolean();
         applications.end(open, write.committable);

@@ -1,5 +1,6 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.RequestFailed;
@@ -88,6 +89,15 @@ final class LifecycleWorld {
                         : ReadCommitted.visible(log.history.values().stream()
                                 .map(SourceLog.Batch::decode)
                                 .toList()));
+    }
+
+    /** Returns -1 if the group has none. */
+    long offsetOnSource(String group, TopicPartition partition) {
+        var commit = source.groups
+                .committed
+                .getOrDefault(group, Map.of())
+                .get(new At(partition.topic(), partition.partition()));
+        return commit == null ? -1 : commit.offset();
     }
 
     static NavigableMap<Long, String> names(List<Record> records) {

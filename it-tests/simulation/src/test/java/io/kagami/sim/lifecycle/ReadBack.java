@@ -37,6 +37,7 @@ final class ReadBack {
         long highestId = -1;
         for (TopicPartition partition : LifecycleWorld.partitions(topic)) {
             Read read = reader.client.retry(LifecycleWorld.PATIENCE_MS, () -> read(partition));
+            checkUncommitted(partition, read.uncommitted());
             checkIsolation(partition, read);
             checkAcknowledged(partition, read.committed());
             for (RecordBatch batch : read.uncommitted()) {
@@ -66,6 +67,18 @@ final class ReadBack {
         }
         end = batches.isEmpty() ? end : batches.get(batches.size() - 1).nextOffset();
         return new Read(batches, LifecycleWorld.names(reader.records.consume(partition, start, end)));
+    }
+
+    private void checkUncommitted(TopicPartition partition, List<RecordBatch> batches) {
+        Map<Long, String> all = LifecycleWorld.names(batches.stream()
+                .filter(batch -> !batch.isControlBatch())
+                .map(batch -> batch.iterator().next())
+                .toList());
+        history.transactional(partition)
+                .forEach((offset, name) -> world.require(
+                        name.equals(all.get(offset)),
+                        Invariant.DURABILITY,
+                        () -> "A read_uncommitted consumer lacks " + history.write(name) + " at " + offset));
     }
 
     private void checkIsolation(TopicPartition partition, Read read) {

@@ -1,6 +1,5 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.source.Target;
@@ -117,13 +116,13 @@ final class SourceAudit {
         if (abandoned.contains(topic) || world.role(topic) == Role.PUSHED || !world.source.topics.containsKey(topic)) {
             return;
         }
-        var commit = world.source.groups.committed.get(BYSTANDER).get(new At(topic, 0));
+        long offset = world.offsetOnSource(BYSTANDER, new TopicPartition(topic, 0));
         Map<String, String> expected = new TreeMap<>(world.source.defaults);
         expected.putAll(configs.get(topic));
         world.require(
-                commit != null && commit.offset() == 0 && expected.equals(world.target.configs(topic)),
+                offset == 0 && expected.equals(world.target.configs(topic)),
                 Invariant.UNHARMED_TARGET,
                 () -> topic + " had " + configs.get(topic) + " on the source, and has "
-                        + world.source.configs.get(topic) + " and the offset " + commit);
+                        + world.source.configs.get(topic) + " and the offset " + offset);
     }
 }

@@ -6,6 +6,7 @@ import org.objectweb.asm.ClassVisitor;
 import org.objectweb.asm.FieldVisitor;
 import org.objectweb.asm.MethodVisitor;
 import org.objectweb.asm.Opcodes;
+import org.objectweb.asm.Type;
 
 /** Inserts the calls of {@link Hooks} for each {@link Probe} and {@link Threshold}. */
 final class HookRewriter extends ClassVisitor {
@@ -41,6 +42,11 @@ final class HookRewriter extends ClassVisitor {
         return method;
     }
 
+    private static void load(MethodVisitor method, Enum<?> constant) {
+        Type type = Type.getType(constant.getDeclaringClass());
+        method.visitFieldInsn(Opcodes.GETSTATIC, type.getInternalName(), constant.name(), type.getDescriptor());
+    }
+
     private static final class Returns extends MethodVisitor {
         private final Probe probe;
 
@@ -54,9 +60,13 @@ final class HookRewriter extends ClassVisitor {
             if (opcode == Opcodes.RETURN || opcode == Opcodes.ARETURN) {
                 super.visitInsn(opcode == Opcodes.RETURN ? Opcodes.ACONST_NULL : Opcodes.DUP);
                 super.visitVarInsn(Opcodes.ALOAD, 0);
-                super.visitIntInsn(Opcodes.BIPUSH, probe.ordinal());
+                load(mv, probe);
                 super.visitMethodInsn(
-                        Opcodes.INVOKESTATIC, HOOKS, "onReturn", "(Ljava/lang/Object;Ljava/lang/Object;I)V", false);
+                        Opcodes.INVOKESTATIC,
+                        HOOKS,
+                        "onReturn",
+                        "(Ljava/lang/Object;Ljava/lang/Object;Lio/kagami/sim/runtime/Probe;)V",
+                        false);
             }
             super.visitInsn(opcode);
         }
@@ -88,8 +98,9 @@ final class HookRewriter extends ClassVisitor {
 
         private void replace(Object loaded) {
             if (loaded.equals(original)) {
-                super.visitIntInsn(Opcodes.BIPUSH, threshold.ordinal());
-                super.visitMethodInsn(Opcodes.INVOKESTATIC, HOOKS, "threshold", "(II)I", false);
+                load(mv, threshold);
+                super.visitMethodInsn(
+                        Opcodes.INVOKESTATIC, HOOKS, "threshold", "(ILio/kagami/sim/runtime/Threshold;)I", false);
             }
         }
     }

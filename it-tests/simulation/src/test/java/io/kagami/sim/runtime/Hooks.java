@@ -6,8 +6,6 @@ import java.util.function.BiConsumer;
 
 /** The probes and thresholds of one simulation. {@link HookRewriter} makes the product call the static methods. */
 public final class Hooks {
-    private static final Probe[] PROBES = Probe.values();
-    private static final Threshold[] THRESHOLDS = Threshold.values();
 
     private final Map<Probe, BiConsumer<Object, Object>> watchers = new EnumMap<>(Probe.class);
     private final Map<Threshold, Integer> thresholds = new EnumMap<>(Threshold.class);
@@ -23,17 +21,15 @@ public final class Hooks {
         thresholds.put(threshold, value);
     }
 
-    public static void onReturn(Object result, Object receiver, int probe) {
+    public static void onReturn(Object result, Object receiver, Probe probe) {
         Scheduler scheduler = Scheduler.current();
-        if (scheduler != null && scheduler.hooks().watchers.containsKey(PROBES[probe])) {
-            scheduler.hooks().watchers.get(PROBES[probe]).accept(receiver, result);
+        if (scheduler != null && scheduler.hooks().watchers.containsKey(probe)) {
+            scheduler.hooks().watchers.get(probe).accept(receiver, result);
         }
     }
 
-    public static int threshold(int original, int threshold) {
+    public static int threshold(int original, Threshold threshold) {
         Scheduler scheduler = Scheduler.current();
-        return scheduler == null
-                ? original
-                : scheduler.hooks().thresholds.getOrDefault(THRESHOLDS[threshold], original);
+        return scheduler == null ? original : scheduler.hooks().thresholds.getOrDefault(threshold, original);
     }
 }
