@@ -146,7 +146,12 @@ final class TopicVerification {
     private void addRange(LocalTopic topic, PartitionStatus part, EndOffsets.End sourceEnd) {
         MirrorPartition id = part.id();
         Position log = part.log().orElse(null);
-        boolean stopped = topic.desired() == Desired.STOPPED;
+        // After a stop during this verification, the high watermark includes the destination's own batches.
+        boolean stopped = topic.desired() == Desired.STOPPED
+                || mirror.cluster()
+                        .topic(topic.name())
+                        .filter(now -> now.desired() == Desired.STOPPED)
+                        .isPresent();
         Notice problem = null;
         if (log == null) {
             problem = part.isUnknown() ? StatusCode.STATE_UNKNOWN.of(part.note()) : StatusCode.LOG_OFFLINE.of();

@@ -17,6 +17,7 @@ import io.kagami.mirror.core.Receipt;
 import io.kagami.mirror.core.Receipt.PartitionReceipt;
 import io.kagami.mirror.core.ReceiptText;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Drive;
 import org.junit.jupiter.api.Test;
@@ -52,6 +53,21 @@ class StopTest {
             PartitionReceipt row = forceStop(world);
             assertThat(row.recordsBehind()).isEqualTo(down ? -1 : log.end - row.lastMirroredOffset());
             assertThat(row.msBehind()).isGreaterThan(2900);
+        });
+    }
+
+    @Test
+    void aVerificationThatAStopOvertakesComparesNoMarkerWithTheSource() {
+        MirrorWorld.simulate(world -> {
+            Stops.mirrored(world);
+            world.source.links().forEach(link -> link.delay(500, 0));
+            var verification = world.operator.async(() -> world.operator.verify("t1"));
+            world.run(100);
+            ok(world.operator.stop("t1", Permit.FORCE));
+
+            assertThat(verification.join().ranges()).isEmpty();
+            assertThat(verification.join().findings())
+                    .anyMatch(finding -> finding.notice().is(StatusCode.STOP_OFFSET_UNKNOWN));
         });
     }
 
