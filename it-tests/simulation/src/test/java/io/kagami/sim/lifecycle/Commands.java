@@ -141,7 +141,8 @@ final class Commands {
                 history.acknowledged(partition)
                         .filter(write -> write.offset >= end && write.name.equals(onSource.get(write.offset)))
                         .forEach(write -> world.require(
-                                write.acknowledgedAtMs >= checkedAtMs - Math.max(check.lagMs(), IDLE_MS),
+                                write.acknowledgedAtMs >= checkedAtMs - Math.max(check.lagMs(), IDLE_MS)
+                                        || world.wasUnderstated(partition, write.offset),
                                 Invariant.READINESS,
                                 () -> "Kagami lacks " + write + " at " + checkedAtMs + " ms, despite " + check));
             }

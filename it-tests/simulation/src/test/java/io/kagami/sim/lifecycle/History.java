@@ -242,15 +242,17 @@ final class History {
     /** The receipt's ages count from the partition's stop, which follows the command's. */
     private void judgeLoss(Stop stop, Receipt.PartitionReceipt row, Write lost) {
         long ageMs = stop.atMs - lost.acknowledgedAtMs - MEASUREMENT_MS;
+        boolean understated = world.wasUnderstated(lost.partition, lost.offset);
         Supplier<String> detail =
                 () -> "The stop at " + stop.atMs + " ms has lost " + lost + ", and its receipt has " + row;
         world.require(!stop.receipt.drained(), Invariant.COMPLETE_DRAIN, detail);
-        world.require(row.msBehind() < 0 || row.msBehind() >= ageMs, Invariant.HONEST_RECEIPT, detail);
+        world.require(row.msBehind() < 0 || row.msBehind() >= ageMs || understated, Invariant.HONEST_RECEIPT, detail);
         world.require(
                 row.recordsBehind() < 0
                         || row.sourceEndAgeMs() < 0
                         || row.sourceEndAgeMs() >= ageMs
-                        || lost.offset < row.sourceEndOffset(),
+                        || lost.offset < row.sourceEndOffset()
+                        || understated,
                 Invariant.HONEST_RECEIPT,
                 detail);
     }

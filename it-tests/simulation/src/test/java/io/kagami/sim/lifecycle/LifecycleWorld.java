@@ -91,6 +91,12 @@ final class LifecycleWorld {
                                 .toList()));
     }
 
+    /** Whether the source has reported this high watermark although it had a further batch. Its model does so at any age of that batch. */
+    boolean wasUnderstated(TopicPartition partition, long offset) {
+        SourceLog log = sourceLog(partition);
+        return log != null && log.understated.contains(offset);
+    }
+
     /** Returns -1 if the group has none. */
     long offsetOnSource(String group, TopicPartition partition) {
         var commit = source.groups
