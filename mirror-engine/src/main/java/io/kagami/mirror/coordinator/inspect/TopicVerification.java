@@ -149,7 +149,12 @@ public final class TopicVerification {
     private void addRange(LocalTopic topic, PartitionStatus part, EndOffsets.End sourceEnd) {
         MirrorPartition id = part.id();
         Position log = part.log().orElse(null);
-        boolean stopped = topic.role().isStopped();
+        // After a stop during this verification, the high watermark includes the destination's own batches.
+        boolean stopped = topic.role().isStopped()
+                || mirror.cluster()
+                        .topic(topic.name())
+                        .filter(now -> now.role().isStopped())
+                        .isPresent();
         Notice problem = null;
         if (log == null) {
             problem = part.isUnknown() ? StatusCode.STATE_UNKNOWN.of(part.note()) : StatusCode.LOG_OFFLINE.of();
