@@ -279,17 +279,22 @@ final class History {
                         && (write.offset < 0 || aborted.firstOffset() == write.offset));
     }
 
-    /** Whether the last receipt shows that the write has stayed on the source. One that Kagami has acknowledged needs a permission too. */
+    /**
+     * Whether the last receipt shows that the write has stayed on the source. One that Kagami has acknowledged needs a permission too. A forced stop may
+     * keep a log that was never aligned, to which the previous receipt still applies.
+     */
     boolean isLeftBehind(Write write) {
-        return lastStop(write.partition.topic())
-                .filter(stop -> stop.receipt != null)
-                .filter(stop -> hasDiverged(write.partition)
-                        || write.offset
-                                >= stop.receipt
-                                        .partitions()
-                                        .get(write.partition.partition())
-                                        .lastMirroredOffset())
-                .filter(stop -> write.direct || stop.receipt.forced() || isSalvaged(write))
-                .isPresent();
+        List<Stop> all = stops.getOrDefault(write.partition.topic(), List.of());
+        for (int i = all.size() - 1; i >= 0 && all.get(i).receipt != null; i--) {
+            Receipt receipt = all.get(i).receipt;
+            long end = receipt.partitions().get(write.partition.partition()).lastMirroredOffset();
+            if (write.offset >= end || hasDiverged(write.partition)) {
+                return write.direct || receipt.forced() || isSalvaged(write);
+            }
+            if (!receipt.forced()) {
+                return false;
+            }
+        }
+        return false;
     }
 }
