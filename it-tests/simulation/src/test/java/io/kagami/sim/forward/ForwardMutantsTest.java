@@ -19,7 +19,10 @@ class ForwardMutantsTest {
                     Set.of(Invariant.CLEAN_SWITCH),
                     1,
                     SwitchTest::writeDuringSwitch,
-                    Mutant.edit(PARTITION, "case CLOSED -> Route.WAIT;", "case CLOSED -> Route.SOURCE;")),
+                    Mutant.edit(
+                            PARTITION,
+                            "topic.role().holdsWrites()) { return Route.WAIT;",
+                            "topic.role().holdsWrites()) { return Route.SOURCE;")),
             mutant(
                     "a deposed leader forwards without a lease",
                     Set.of(Invariant.CLEAN_SWITCH),

@@ -241,7 +241,11 @@ final class History {
 
     /** The receipt's ages count from the partition's stop, which follows the command's. */
     private void judgeLoss(Stop stop, Receipt.PartitionReceipt row, Write lost) {
-        long ageMs = stop.atMs - lost.acknowledgedAtMs - MEASUREMENT_MS;
+        // A restarted coordinator has only its wall clock to tell the age of a lag checkpoint.
+        long setBackMs = world.simulated.nodes().stream()
+                .mapToLong(node -> node.machine().clockSetBackMs())
+                .sum();
+        long ageMs = stop.atMs - lost.acknowledgedAtMs - MEASUREMENT_MS - setBackMs;
         boolean understated = world.wasUnderstated(lost.partition, lost.offset);
         Supplier<String> detail =
                 () -> "The stop at " + stop.atMs + " ms has lost " + lost + ", and its receipt has " + row;

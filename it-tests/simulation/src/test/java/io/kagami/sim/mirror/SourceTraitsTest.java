@@ -116,7 +116,8 @@ class SourceTraitsTest extends PartitionScenarios {
             world.startMirror();
             world.awaitEqual();
             world.kill(world.world.node(1), false);
-            world.run(1000);
+            // The source would count its response to the last fetch of the killed process.
+            world.run(3000);
             world.source.quota = new Quota(1000);
             logs.forEach(log -> append(log, 4));
             world.restartAll();

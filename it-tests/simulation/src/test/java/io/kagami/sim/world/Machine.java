@@ -31,6 +31,7 @@ public final class Machine {
     private final Map<String, Drive> drives = new LinkedHashMap<>();
     private final List<MachineProcess> processes = new ArrayList<>();
     private long clockOffsetMs;
+    private long clockSetBackMs;
     private int changesUntilCrash;
     private Runnable crash;
     private int powerLosses;
@@ -63,7 +64,13 @@ public final class Machine {
 
     /** Sets how far the wall clock is from the true time. */
     public void setClock(long offsetMs) {
+        clockSetBackMs += Math.max(0, clockOffsetMs - offsetMs);
         clockOffsetMs = offsetMs;
+    }
+
+    /** How far the wall clock has been set back, in total. */
+    public long clockSetBackMs() {
+        return clockSetBackMs;
     }
 
     /** Powers the machine on if it is off. */

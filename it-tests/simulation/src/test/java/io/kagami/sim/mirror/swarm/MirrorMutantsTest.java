@@ -30,13 +30,13 @@ class MirrorMutantsTest {
                     "a drain trusts the partitions that it knows",
                     Invariant.COMPLETE_DRAIN,
                     Scenario.PARTITION_ADDED_DURING_DRAIN::run,
-                    never("mirror/coordinator/stop/DrainRun", "onSource.partitions().size() != parts.size()"),
+                    never("mirror/coordinator/stop/DrainRounds", "onSource.partitions().size() != parts.size()"),
                     never("mirror/coordinator/stop/DrainRun", "source.partitions(topic.name()) > topic.partitions()")),
             mutant(
                     "a drain ignores the lag",
                     Invariant.COMPLETE_DRAIN,
                     Scenario.FAILOVER_WITH_A_BACKLOG::run,
-                    never("mirror/core/stop/Drain", "lag > 0")),
+                    never("mirror/coordinator/stop/core/DrainRound", "lag > 0")),
             mutant(
                     "the check ignores the lag",
                     Invariant.READINESS,
