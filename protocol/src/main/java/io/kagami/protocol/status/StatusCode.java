@@ -360,6 +360,8 @@ public enum StatusCode {
     SOURCE_END_UNKNOWN("the source's end offset is unknown: {reason}"),
     STOP_OFFSET_UNKNOWN("the offset at which it failed over is unknown"),
     FAILED_OVER("failed over, so group offsets, configs and records after the failover were not compared"),
+    RESTORED_NOT_COMPARED(
+            "the failover has restored handed-over records, which were not compared, because the source has them in other batches"),
     ACLS_NOT_COMPARED("ACLs were not compared, because acls.include and acls.exclude select none"),
     GROUPS_FILTERED("only the groups that groups.include and groups.exclude select were compared"),
     RECORDS_DIFFER("partition {partition}< on broker {broker}> first differs at offset {offset}: {reason}"),

@@ -127,6 +127,29 @@ class CopyBackTest {
     }
 
     @Test
+    void aVerificationDoesNotCompareRestoredRecordsWithThePushedBatches() {
+        simulate(world -> {
+            EarlyOutage outage = handedOver(world);
+            outage.strike(Kind.UNCLEAN_ELECTION);
+            outage.failOver();
+            outage.end();
+
+            var verification = world.operator.verify(TOPIC);
+
+            assertThat(verification.findings())
+                    .anyMatch(finding -> finding.notice().is(StatusCode.RESTORED_NOT_COMPARED));
+            assertThat(verification.ranges()).isNotEmpty().allSatisfy(range -> assertThat(range.endOffset())
+                    .isEqualTo(world.mirror
+                            .topic(TOPIC)
+                            .partition(range.partition())
+                            .mirroring()
+                            .copyBack()
+                            .original()
+                            .keptOffset()));
+        });
+    }
+
+    @Test
     void aRestoreAcceptsTheLossAndSalvagesTheRecords() {
         simulate(world -> {
             EarlyOutage outage = handedOver(world);

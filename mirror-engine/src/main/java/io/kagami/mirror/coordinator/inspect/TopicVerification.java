@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator.inspect;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -47,6 +48,7 @@ public final class TopicVerification {
     private final List<MirrorFinding> findings = new ArrayList<>();
     private final List<VerifyRange> ranges = new ArrayList<>();
     private final Findings unknown = new Findings();
+    private final Findings restored = new Findings();
 
     /** Where the stop of each failed-over partition ended mirroring. Later records are the destination's own. */
     private final Map<MirrorPartition, Long> mirroredEnds = new HashMap<>();
@@ -100,10 +102,23 @@ public final class TopicVerification {
         leaders.stopReports(topics, reports -> {
             reports.stream()
                     .filter(report -> report.position() != null)
-                    .forEach(report ->
-                            mirroredEnds.put(report.id(), report.position().endOffset()));
+                    .forEach(report -> mirroredEnds.put(report.id(), copiedEnd(report.id(), report.position())));
             next.run();
         });
+    }
+
+    /** Restored records keep the batches that clients wrote, whereas the source has those of the push. */
+    private long copiedEnd(MirrorPartition id, LastPosition stop) {
+        long keptOffset = mirror.pushes()
+                .retained()
+                .copyBack(id)
+                .filter(copy -> copy.stopId() == stop.stopId())
+                .map(copy -> copy.original().keptOffset())
+                .orElse(Long.MAX_VALUE);
+        if (keptOffset < stop.endOffset()) {
+            restored.add(StatusCode.RESTORED_NOT_COMPARED.of(), id.toString());
+        }
+        return Math.min(keptOffset, stop.endOffset());
     }
 
     private void onEnds(ClusterMetadata metadata, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends) {
@@ -132,6 +147,7 @@ public final class TopicVerification {
             }
         }
         findings.addAll(unknown.as(Severity.UNKNOWN, FindingKind.RECORDS));
+        findings.addAll(restored.as(Severity.WARNING, FindingKind.FAILED_OVER));
         if (!stopped.isEmpty()) {
             Notice failedOver = StatusCode.FAILED_OVER.of().with(Notice.SUBJECTS, Texts.some(stopped));
             findings.add(FindingKind.FAILED_OVER.of(Severity.WARNING, failedOver));
