@@ -1,5 +1,7 @@
 package io.kagami.log;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import static io.kagami.log.LogCleaning.onWriter;
 
 import io.kagami.log.clean.Pace;
@@ -29,6 +31,9 @@ public final class LogIntegrity {
     /** Whether the next repair examines every segment with a damaged range, even if no donor offers anything. */
     private final AtomicBoolean reviewDue;
 
+    /** The base offsets of the segments to verify. Nothing is known against them, so they are not suspect. */
+    private final Set<Long> requested = ConcurrentHashMap.newKeySet();
+
     private volatile boolean mayHaveSuspects;
 
     /** @param obstacle why a donor that may have missing offsets was not read, or a segment was not repaired */
@@ -47,15 +52,7 @@ public final class LogIntegrity {
             }
             return new Examination(log, offset);
         });
-        try {
-            judge(exam.run(pace));
-        } catch (IOException e) {
-            if (onWriter(writer, exam::isCurrent)) {
-                exam.segment().integrity().onFailure(e);
-                onSuspect();
-                throw new StorageFault("cannot verify " + exam.segment().path() + ": " + FileReason.of(e), e);
-            }
-        }
+        verify(exam, pace, writer);
         if (exam.isActive() && !needsRepair()) {
             onWriter(writer, () -> {
                 log.repair(log.chain()::markFirstSegment);
@@ -66,6 +63,18 @@ public final class LogIntegrity {
             log.force();
         }
         return exam.isActive() ? -1 : exam.endOffset();
+    }
+
+    private void verify(Examination exam, Pace pace, Executor writer) throws Pace.Stopped {
+        try {
+            judge(exam.run(pace));
+        } catch (IOException e) {
+            if (onWriter(writer, exam::isCurrent)) {
+                exam.segment().integrity().onFailure(e);
+                onSuspect();
+                throw new StorageFault("cannot verify " + exam.segment().path() + ": " + FileReason.of(e), e);
+            }
+        }
     }
 
     private void judge(Examination exam) throws IOException {
@@ -87,8 +96,18 @@ public final class LogIntegrity {
         }
     }
 
-    /** Has the segment with this offset examined. Any thread. */
-    public void suspect(long offset) {
+    /** Has the next repair verify the segment with this offset, which counts as intact until then. Any thread. */
+    public void requestVerification(long offset) {
+        SegmentList segments = log.view().segments();
+        requested.add(segments.get(segments.floor(offset)).baseOffset());
+        log.announce();
+    }
+
+    boolean isVerificationRequested() {
+        return !requested.isEmpty();
+    }
+
+    void suspect(long offset) {
         SegmentList segments = log.view().segments();
         segments.get(segments.floor(offset)).integrity().suspect(true);
         onSuspect();
@@ -122,7 +141,7 @@ public final class LogIntegrity {
     }
 
     public boolean isReviewDue() {
-        return reviewDue.get();
+        return reviewDue.get() || isVerificationRequested();
     }
 
     /** Whether a segment is suspect or a range is pending. Any thread. */
@@ -137,6 +156,10 @@ public final class LogIntegrity {
      * @throws StorageFault if the log is offline
      */
     public Result repair(Supplier<List<Donor>> donors, Pace pace, Executor writer) throws Pace.Stopped {
+        for (Long offset : List.copyOf(requested)) {
+            requested.remove(offset);
+            verify(onWriter(writer, () -> new Examination(log, offset)), pace, writer);
+        }
         boolean review = reviewDue.getAndSet(false);
         LogRepair repair = new LogRepair(log, donors, pace, writer);
         SegmentedView view = log.view();

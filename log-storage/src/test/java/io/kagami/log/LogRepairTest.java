@@ -98,6 +98,26 @@ class LogRepairTest {
                 .containsSequence(CompactedView.batches(sole.view()));
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aSegmentCountsAsIntactUntilItsRequestedVerificationFindsDamage(boolean flipped) throws Exception {
+        RepairedLog intact = replica(PLAIN, 2);
+        RepairedLog replica = replica(PLAIN, 2);
+        if (flipped) {
+            replica.flip(5, LEADER_EPOCH);
+        }
+        replica.integrity().requestVerification(6);
+
+        assertThat(replica.integrity().suspects()).isEmpty();
+        assertThat(replica.integrity().needsRepair()).isFalse();
+        assertThat(replica.integrity().isReviewDue()).isTrue();
+        assertThat(replica.directory().damagedLogs()).containsExactly(replica.log());
+
+        assertThat(replica.repair(intact).repairedSegments()).isEqualTo(flipped ? 1 : 0);
+        assertThat(CompactedView.batches(replica.view())).isEqualTo(CompactedView.batches(intact.view()));
+        assertThat(replica.directory().damagedLogs()).isEmpty();
+    }
+
     @Test
     void aRangeIsPendingWhileACopyMayExistAndIsSkippedOnlyOnceItIsLost() throws Exception {
         RepairedLog damaged = replica(PLAIN, 0);

@@ -94,7 +94,7 @@ final class LocalReplicas implements ReplicaLogs {
     @Override
     public CompletionStage<Void> examine(Range range) {
         if (partitions.replica(range.topic(), range.partition()).orElse(null) instanceof Replica replica) {
-            replica.integrity().ifPresent(log -> log.suspect(range.from()));
+            replica.integrity().ifPresent(log -> log.requestVerification(range.from()));
         }
         return CompletableFuture.completedFuture(null);
     }
