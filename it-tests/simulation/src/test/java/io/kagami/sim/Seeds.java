@@ -3,7 +3,10 @@ package io.kagami.sim;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongUnaryOperator;
 import java.util.stream.LongStream;
@@ -25,6 +28,34 @@ public final class Seeds {
         long from = Long.getLong("seed", Long.getLong("seeds.from", 1));
         return LongStream.range(
                 from, from + (System.getProperty("seed") != null ? 1 : Integer.getInteger("seeds", countByDefault)));
+    }
+
+    /** One seed of a swarm. It reports each outcome that it reaches, and returns a hash of all events and disks. */
+    public interface Swarm<O> {
+        long run(long seed, Consumer<O> reached);
+    }
+
+    /**
+     * Runs the seeds of a swarm. The default ones must also replay, and are followed by more until each outcome has been reached, because a
+     * change of the product gives every seed another run.
+     */
+    public static <O extends Enum<O>> void explore(int countByDefault, int countMax, Class<O> type, Swarm<O> swarm) {
+        Map<O, Integer> outcomes = new EnumMap<>(type);
+        List<Long> hashes = new ArrayList<>();
+        LongConsumer run = seed -> hashes.add(swarm.run(seed, outcome -> outcomes.merge(outcome, 1, Integer::sum)));
+        try {
+            forEach(countByDefault, run);
+            if (!chosen()) {
+                requireReplay(hashes, seed -> swarm.run(seed, outcome -> {}));
+                O[] all = type.getEnumConstants();
+                for (int seed = countByDefault + 1; seed <= countMax && outcomes.size() < all.length; seed++) {
+                    run.accept(seed);
+                }
+                assertThat(outcomes).containsOnlyKeys(all);
+            }
+        } finally {
+            System.out.println(hashes.size() + " seeds passed with " + outcomes);
+        }
     }
 
     /** Runs the first seeds again, after others have left their static state behind, and compares the hashes of the runs. */

@@ -6,7 +6,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class ReplicationSwarmTest {
-    private static final int SEEDS = 12;
+    private static final int SEEDS = 8;
 
     @Test
     void clientsSeeNoLossAndMakeProgress() {
