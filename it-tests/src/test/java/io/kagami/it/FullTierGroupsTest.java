@@ -17,7 +17,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The groups of {@code .ci/groups.txt} divide the full tier: running each group once runs each of its tests once. */
 class FullTierGroupsTest {
-    private static final Pattern MARKED = Pattern.compile("(?m)^ *@(FullTier\\b|Tag\\(\"full\"\\))");
+    private static final Pattern MARKED =
+            Pattern.compile("(?m)^ *@(FullTier\\b|Tag\\(\"full\"\\))|^class \\w+ extends MutantSuite\\b");
 
     private static final Map<String, List<String>> PATTERNS = new TreeMap<>();
     private static List<String> fullTier;
@@ -25,7 +26,7 @@ class FullTierGroupsTest {
     @BeforeAll
     static void read() {
         fullTier = Checkout.files(".java").stream()
-                .filter(file -> !file.endsWith("FullTier.java"))
+                .filter(file -> !file.endsWith("FullTier.java") && !file.endsWith("MutantSuite.java"))
                 .filter(file -> MARKED.matcher(Checkout.read(file)).find())
                 .map(file -> file.getFileName().toString().replace(".java", ""))
                 .toList();

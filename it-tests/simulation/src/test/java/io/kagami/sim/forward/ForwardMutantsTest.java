@@ -1,16 +1,15 @@
 package io.kagami.sim.forward;
 
 import io.kagami.sim.mutant.Mutant;
+import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Invariant;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each mutant drops one rule of forwarding. Without it, the same scenario passes in {@link ForwardTest}, {@link SwitchTest} or the swarm. */
-class ForwardMutantsTest {
+class ForwardMutantsTest extends MutantSuite {
     private static final String PARTITION = "mirror/forward/PartitionForward";
     private static final String QUEUE = "mirror/forward/ProducerQueue";
     private static final List<Mutant> ALL = List.of(
@@ -79,6 +78,10 @@ class ForwardMutantsTest {
         return new Mutant(name, expected, seed -> ForwardSwarm.run(seed, outcome -> {}), List.of(edit));
     }
 
+    ForwardMutantsTest() {
+        super(ALL);
+    }
+
     private static Mutant mutant(
             String name, Set<Invariant> expected, int nodes, Consumer<ForwardWorld> scenario, Mutant.Edit edit) {
         return new Mutant(
@@ -88,15 +91,5 @@ class ForwardMutantsTest {
                         ? seed -> ForwardSwarm.run(seed, outcome -> {})
                         : seed -> ForwardWorld.run(seed, nodes, scenario),
                 List.of(edit));
-    }
-
-    static List<Mutant> mutants() {
-        return Mutant.selected(ALL);
-    }
-
-    @ParameterizedTest
-    @MethodSource("mutants")
-    void isDetected(Mutant mutant) {
-        mutant.requireDetected();
     }
 }

@@ -3,16 +3,13 @@ package io.kagami.sim.lifecycle;
 import static io.kagami.sim.mutant.Mutant.edit;
 
 import io.kagami.sim.mutant.Mutant;
+import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.world.Invariant;
 import java.util.List;
 import java.util.Set;
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** The lifecycle swarm finds each of these bugs with the commands and faults that its seeds choose. */
-@Tag("full")
-class LifecycleMutantsTest {
+class LifecycleMutantsTest extends MutantSuite {
     private static final List<Mutant> ALL = List.of(
             mutant(
                     "a receipt shows a loss as 0",
@@ -66,17 +63,11 @@ class LifecycleMutantsTest {
                             "case PAUSE, RECOPY -> refused(StatusCode.TOPIC_FORWARDED.of()); case EXCLUDE, FORWARD ->",
                             "case RECOPY -> refused(StatusCode.TOPIC_FORWARDED.of()); case FORWARD ->")));
 
+    LifecycleMutantsTest() {
+        super(ALL);
+    }
+
     private static Mutant mutant(String name, Invariant expected, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.run(seed, outcome -> {}), List.of(edits));
-    }
-
-    static List<Mutant> mutants() {
-        return Mutant.selected(ALL);
-    }
-
-    @ParameterizedTest
-    @MethodSource("mutants")
-    void isDetected(Mutant mutant) {
-        mutant.requireDetected();
     }
 }

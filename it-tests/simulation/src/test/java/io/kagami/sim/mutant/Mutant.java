@@ -36,15 +36,8 @@ public record Mutant(String name, Set<Invariant> expected, LongConsumer simulati
         return new Edit(type, original, replacement);
     }
 
-    /** Those with the text of {@code -Dmutant} in their name. */
-    public static List<Mutant> selected(List<Mutant> all) {
-        return all.stream()
-                .filter(mutant -> mutant.name.contains(System.getProperty("mutant", "")))
-                .toList();
-    }
-
     /** Runs seeds until one breaks an expected invariant. */
-    public void requireDetected() {
+    void requireDetected() {
         Map<String, byte[]> mutated = MutantCompiler.compile(edits);
         List<String> others = new ArrayList<>();
         redefine(mutated, true);

@@ -33,11 +33,17 @@ final class MutantCompiler {
 
     private MutantCompiler() {}
 
-    /** Returns the classes by name. */
-    static Map<String, byte[]> compile(List<Edit> edits) {
+    /** Returns the sources by type, and fails if one lacks the text of its edit. */
+    static Map<String, String> edited(List<Edit> edits) {
         Map<String, String> sources = new TreeMap<>();
         edits.forEach(edit ->
                 sources.put(edit.type(), apply(edit, sources.computeIfAbsent(edit.type(), MutantCompiler::read))));
+        return sources;
+    }
+
+    /** Returns the classes by name. */
+    static Map<String, byte[]> compile(List<Edit> edits) {
+        Map<String, String> sources = edited(edits);
         Map<String, byte[]> classes = new TreeMap<>();
         StringBuilder errors = new StringBuilder();
         String classPath = System.getProperty("surefire.test.class.path", System.getProperty("java.class.path"));

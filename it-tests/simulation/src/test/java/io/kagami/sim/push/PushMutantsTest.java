@@ -1,16 +1,15 @@
 package io.kagami.sim.push;
 
 import io.kagami.sim.mutant.Mutant;
+import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Invariant;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** Each mutant drops one rule of the push. Without it, the same scenario passes in {@link PushTest} or {@link HandoverTest}. */
-class PushMutantsTest {
+class PushMutantsTest extends MutantSuite {
     private static final List<Mutant> ALL = List.of(
             mutant(
                     "a push does not wait after an unanswered write",
@@ -42,17 +41,11 @@ class PushMutantsTest {
                             "return this == CLOSED || this == RESTORING || this == HANDED_OVER;",
                             "return this == HANDED_OVER;")));
 
+    PushMutantsTest() {
+        super(ALL);
+    }
+
     private static Mutant mutant(String name, Invariant expected, Consumer<PushWorld> scenario, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), seed -> PushWorld.run(seed, 1, scenario), List.of(edits));
-    }
-
-    static List<Mutant> mutants() {
-        return Mutant.selected(ALL);
-    }
-
-    @ParameterizedTest
-    @MethodSource("mutants")
-    void isDetected(Mutant mutant) {
-        mutant.requireDetected();
     }
 }

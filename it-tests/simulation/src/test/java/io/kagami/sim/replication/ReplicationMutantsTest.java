@@ -4,15 +4,14 @@ import static io.kagami.sim.mutant.Mutant.edit;
 
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.mutant.Mutant;
+import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.world.Invariant;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** The swarm finds each of these bugs. To save time, it runs with the faults that matter to the bug; {@code -Dunaimed} lets each seed choose. */
-class ReplicationMutantsTest {
+class ReplicationMutantsTest extends MutantSuite {
     private static final Set<Invariant> LOSS =
             Set.of(Invariant.DURABILITY, Invariant.CONSISTENCY, Invariant.GROUP_OFFSETS);
 
@@ -148,6 +147,10 @@ class ReplicationMutantsTest {
         mix.only(Fault.CORRUPTION);
     }
 
+    ReplicationMutantsTest() {
+        super(ALL);
+    }
+
     private static Mutant mutant(String name, Set<Invariant> expected, Consumer<Mix> aim, Mutant.Edit... edits) {
         Consumer<Mix> aimed = mix -> {
             mix.plain();
@@ -158,15 +161,5 @@ class ReplicationMutantsTest {
                 expected,
                 seed -> ReplicationSwarm.run(seed, System.getProperty("unaimed") == null ? aimed : mix -> {}),
                 List.of(edits));
-    }
-
-    static List<Mutant> mutants() {
-        return Mutant.selected(ALL);
-    }
-
-    @ParameterizedTest
-    @MethodSource("mutants")
-    void isDetected(Mutant mutant) {
-        mutant.requireDetected();
     }
 }

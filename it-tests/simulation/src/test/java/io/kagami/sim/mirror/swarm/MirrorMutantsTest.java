@@ -4,16 +4,16 @@ import static io.kagami.sim.mutant.Mutant.edit;
 
 import io.kagami.sim.Seeds;
 import io.kagami.sim.mutant.Mutant;
+import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.world.Invariant;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
-import org.junit.jupiter.params.provider.MethodSource;
 
 /** The mirror's auditor finds each of these bugs, in a narrowed swarm or in a {@link Scenario}. */
-class MirrorMutantsTest {
+class MirrorMutantsTest extends MutantSuite {
     private static final List<Mutant> ALL = List.of(
             mutant(
                     "a range is taken as proof of a hole before it",
@@ -312,6 +312,10 @@ class MirrorMutantsTest {
                             "if (at.highWatermark() < at.endOffset()) {",
                             "if (false) {")));
 
+    MirrorMutantsTest() {
+        super(ALL);
+    }
+
     private static Mutant mutant(String name, Invariant expected, LongConsumer simulation, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), simulation, List.of(edits));
     }
@@ -323,16 +327,6 @@ class MirrorMutantsTest {
 
     private static LongConsumer swarm(Event... events) {
         return seed -> MirrorSwarm.run(seed, mix -> mix.only(events));
-    }
-
-    static List<Mutant> mutants() {
-        return Mutant.selected(ALL);
-    }
-
-    @ParameterizedTest
-    @MethodSource("mutants")
-    void isDetected(Mutant mutant) {
-        mutant.requireDetected();
     }
 
     @ParameterizedTest
