@@ -26,7 +26,8 @@ import org.apache.kafka.common.Uuid;
  * @param permits what the operator allowed with that record
  * @param partitionImages by partition number
  * @param push null unless the topic has been pushed since it was last mirrored
- * @param role derived from the other fields, which only the records and codecs of this package may combine
+ * @param role replaced by the role that the other fields imply, and kept because deriving it visits the partitions of a stopped topic. Only the
+ *     records and codecs of this package may combine those fields.
  */
 public record TopicImage(
         String name,
@@ -44,10 +45,12 @@ public record TopicImage(
         TopicRole role) {
     public TopicImage {
         configs = OwnTopics.settings(name, configs);
-        partitionImages = List.copyOf(partitionImages);
+        List<PartitionImage> images = List.copyOf(partitionImages);
+        partitionImages = images;
+        role = new RoleFlags(mirror, desired, permits, forwarding, push).role(() -> images.stream()
+                .anyMatch(partition -> partition.mirroring().readOnly()));
     }
 
-    /** Derives the role once, because that visits the partitions of a stopped topic. */
     public TopicImage(
             String name,
             Uuid id,
@@ -74,8 +77,7 @@ public record TopicImage(
                 partitionImages,
                 push,
                 forwarding,
-                new RoleFlags(mirror, desired, permits, forwarding, push).role(() -> partitionImages.stream()
-                        .anyMatch(partition -> partition.mirroring().readOnly())));
+                null);
     }
 
     /** A topic whose partitions are not assigned yet. Those of a mirror topic are read-only. */
