@@ -126,7 +126,13 @@ public final class TopicVerification {
         List<String> active = new ArrayList<>();
         List<String> stopped = new ArrayList<>();
         for (LocalTopic topic : selection.topics()) {
-            (topic.role().isStopped() ? stopped : active).add(topic.name());
+            // After a stop during this verification, the high watermark includes the destination's own batches.
+            boolean isStopped = topic.role().isStopped()
+                    || mirror.cluster()
+                            .topic(topic.name())
+                            .filter(now -> now.role().isStopped())
+                            .isPresent();
+            (isStopped ? stopped : active).add(topic.name());
             ClusterMetadata.Topic onSource = metadata.topics().get(topic.name());
             if (onSource == null || onSource.errorCode() != 0) {
                 Errors error =
@@ -135,7 +141,7 @@ public final class TopicVerification {
                         Severity.UNKNOWN, topic.name(), StatusCode.TOPIC_NOT_SERVED.of(error.name())));
                 continue;
             }
-            if (!topic.role().isStopped() && onSource.partitions().size() != topic.partitions()) {
+            if (!isStopped && onSource.partitions().size() != topic.partitions()) {
                 Notice counts =
                         StatusCode.PARTITION_COUNT.of(onSource.partitions().size(), topic.partitions());
                 findings.add(FindingKind.PARTITIONS.of(Severity.ERROR, topic.name(), counts));
@@ -143,7 +149,7 @@ public final class TopicVerification {
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
                 PartitionStatus part = reported.getOrDefault(
                         new At(id.topic(), id.partition()), PartitionStatus.unknown(id, "no leader has loaded it"));
-                addRange(topic, part, ends.get(SourceKey.of(topic, id.partition())));
+                addRange(part, ends.get(SourceKey.of(topic, id.partition())), isStopped);
             }
         }
         findings.addAll(unknown.as(Severity.UNKNOWN, FindingKind.RECORDS));
@@ -162,15 +168,9 @@ public final class TopicVerification {
         }
     }
 
-    private void addRange(LocalTopic topic, PartitionStatus part, EndOffsets.End sourceEnd) {
+    private void addRange(PartitionStatus part, EndOffsets.End sourceEnd, boolean stopped) {
         MirrorPartition id = part.id();
         Position log = part.log().orElse(null);
-        // After a stop during this verification, the high watermark includes the destination's own batches.
-        boolean stopped = topic.role().isStopped()
-                || mirror.cluster()
-                        .topic(topic.name())
-                        .filter(now -> now.role().isStopped())
-                        .isPresent();
         Notice problem = null;
         if (log == null) {
             problem = part.isUnknown() ? StatusCode.STATE_UNKNOWN.of(part.note()) : StatusCode.LOG_OFFLINE.of();
