@@ -62,7 +62,7 @@ class RoleRulesTest {
         return roles;
     }
 
-    /** {@code -Dmanual.update} rewrites the table. */
+    /** {@code -Dkagami.docs.update} rewrites the table. */
     @Test
     void theManualHasEveryCommandInEveryRole() throws IOException {
         List<String> table = new ArrayList<>(List.of(HEADER, "|---|---|---|---|---|"));
@@ -71,7 +71,7 @@ class RoleRulesTest {
         int from = page.indexOf(HEADER);
         List<String> written =
                 page.subList(from, from + page.subList(from, page.size()).indexOf(""));
-        if (Boolean.getBoolean("manual.update")) {
+        if (Boolean.getBoolean("kagami.docs.update")) {
             written.clear();
             written.addAll(table);
             Files.write(MANUAL, page);
