@@ -51,4 +51,12 @@ public record StoredOperation(MirrorOperation status, OperationRequest request, 
     public boolean hasEnded() {
         return request == null;
     }
+
+    /** Whether it may be recreating the target's topic. The topic has no push yet then, so its role does not show it. */
+    public boolean startsPushOf(String topic) {
+        return !hasEnded()
+                && request.kind() == MirrorOperation.Kind.PUSH
+                && !request.selection().permits().contains(Permit.OFF)
+                && request.selection().topics().contains(topic);
+    }
 }

@@ -13,6 +13,7 @@ import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.acl.AclOwners;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -311,6 +312,12 @@ public sealed interface MirrorRecord extends ClusterRecord {
             Optional<Refusal> refusal = ClusterRules.checkStart(topic, ClusterRules.replayedRole(state, topic), mirror);
             if (refusal.isPresent() && !repeated) {
                 return refusal.get();
+            }
+            Optional<String> push = state.operations().startingPushOf(topic.name());
+            if (push.isPresent() && state.brokers().hasFormat8()) {
+                return Refusal.of(
+                        MirrorError.INVALID_CLUSTER_MIRROR_STATE,
+                        StatusCode.PUSH_STARTING.of(push.get()).text());
             }
             boolean here = mirror.equals(topic.mirror());
             Uuid source = sourceTopicId;

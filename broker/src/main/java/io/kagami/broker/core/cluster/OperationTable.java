@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -32,6 +33,15 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
 
     public List<StoredOperation> of(String mirror) {
         return byMirror.getOrDefault(mirror, List.of());
+    }
+
+    /** The ID of an operation of any mirror that starts a push of the topic. */
+    Optional<String> startingPushOf(String topic) {
+        return byMirror.values().stream()
+                .flatMap(List::stream)
+                .filter(operation -> operation.startsPushOf(topic))
+                .map(operation -> operation.status().id())
+                .findFirst();
     }
 
     /** Null if the record may be applied. */

@@ -15,6 +15,9 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Node;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.compress.Compression;
@@ -120,6 +123,41 @@ class RecreateTest {
 
             ok(push.join());
             assertThat(Stream.of("behind", "ahead").map(world::offsetOnTarget)).containsExactly(2L, common);
+        });
+    }
+
+    @Test
+    void aRestoreIsRefusedWhileTheTargetsTopicIsRecreated() {
+        simulate(world -> {
+            failOver(world);
+            world.source.links().forEach(link -> link.delay(200, 0));
+            var push = world.operator.async(() -> world.operator.push(TOPIC, Permit.RECREATE));
+            world.mirror.await("the salvage", () -> !world.mirror.ledger().isEmpty());
+
+            assertThat(refusal(world.operator.restore(TOPIC, Permit.DRY_RUN)))
+                    .containsExactly(StatusCode.PUSH_STARTING);
+
+            ok(push.join());
+        });
+    }
+
+    @Test
+    void aRestoreThatIsOvertakenByARecreateChangesNothing() {
+        simulate(world -> {
+            failOver(world);
+            world.source.links().forEach(link -> link.delay(200, 0));
+            List<CompletableFuture<MirrorResponse>> push = new ArrayList<>();
+            onFirst(
+                    world,
+                    ApiKeys.OFFSET_FOR_LEADER_EPOCH,
+                    () -> true,
+                    () -> push.add(world.operator.async(() -> world.operator.push(TOPIC, Permit.RECREATE))));
+
+            assertThat(world.operator.restore(TOPIC).topics().get(0).errorCode())
+                    .isEqualTo(MirrorError.INVALID_CLUSTER_MIRROR_STATE.code());
+
+            ok(push.get(0).join());
+            world.handOver();
         });
     }
 

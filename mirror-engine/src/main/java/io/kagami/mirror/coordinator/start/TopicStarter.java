@@ -419,6 +419,14 @@ public final class TopicStarter {
                                     permits.contains(Permit.DRY_RUN) ? "the topic is already mirrored" : null));
             return;
         }
+        Optional<Notice> push = mirror.cluster().operations(mirror.name()).stream()
+                .filter(operation -> operation.startsPushOf(topic.name()))
+                .map(operation -> StatusCode.PUSH_STARTING.of(operation.status().id()))
+                .findFirst();
+        if (push.isPresent()) {
+            done.accept(TopicResults.refused(topic.name(), push.get()));
+            return;
+        }
         Uuid known = destination.sourceTopicId() == null
                         || destination.sourceTopicId().equals(Uuid.ZERO_UUID)
                 ? destination.topicId()
