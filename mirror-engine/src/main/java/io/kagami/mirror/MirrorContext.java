@@ -137,12 +137,15 @@ public sealed class MirrorContext permits LeaderContext {
     /** The configs of a topic of this mirror that has these overrides. */
     public DestinationConfigs destinationConfigs(Map<String, String> overrides) {
         return new DestinationConfigs(
-                overrides, cluster()::configDefault, config().propertiesExclude()::includes, cluster()::configProblem);
+                overrides,
+                cluster().configs()::defaultValue,
+                config().propertiesExclude()::includes,
+                cluster().configs()::problem);
     }
 
     /** Whether the destination topic is compacted, by an override or by the broker's default. */
     public boolean compacted(String topic) {
-        return compacted(cluster().configs(topic));
+        return compacted(cluster().configs().overrides(topic));
     }
 
     /** Whether a topic with these overrides is compacted. */
@@ -174,7 +177,7 @@ public sealed class MirrorContext permits LeaderContext {
 
     /** The offsets that the topic's start position has left out. */
     public LeftOut leftOut(MirrorPartition id) {
-        return StartOffsets.of(cluster().configs(id.topic())).leftOut(id.partition());
+        return StartOffsets.of(cluster().configs().overrides(id.topic())).leftOut(id.partition());
     }
 
     /** The topics of this mirror, including stopped ones. */

@@ -594,7 +594,7 @@ public final class Alignment {
 
     private boolean follows(PartitionAlignment part) {
         return ConfigRules.followsUncleanElection(
-                mirror.cluster().configs(part.id().topic()));
+                mirror.cluster().configs().overrides(part.id().topic()));
     }
 
     /** Moves an empty log to an offset, after confirming the source's identity. */

@@ -131,8 +131,9 @@ final class CompactionWatch {
     private long retentionMs(PartitionFetch part) {
         String topic = part.id().topic();
         String value = mirror.cluster()
-                .configs(topic)
-                .getOrDefault(RETENTION, mirror.cluster().configDefault(RETENTION));
+                .configs()
+                .overrides(topic)
+                .getOrDefault(RETENTION, mirror.cluster().configs().defaultValue(RETENTION));
         return value == null ? Long.MAX_VALUE : Long.parseLong(value.trim());
     }
 

@@ -38,9 +38,9 @@ public final class LeaderEvents {
         this.mirror = mirror;
         this.link = link;
         this.onMirroring = onMirroring;
-        this.stopping = new Batcher<>(mirror.executor(), this::sendStopping);
-        this.writable =
-                new Batcher<>(mirror.executor(), topics -> hint(coordinator -> coordinator.writable(topics), () -> {}));
+        this.stopping = Batcher.lingering(mirror.executor(), this::sendStopping);
+        this.writable = Batcher.lingering(
+                mirror.executor(), topics -> hint(coordinator -> coordinator.writable(topics), () -> {}));
     }
 
     public void mirroringStarted() {

@@ -3,7 +3,6 @@ package io.kagami.mirror.ports;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.role.TopicRole;
 import java.io.IOException;
 import java.util.Collection;
@@ -91,15 +90,6 @@ public interface LocalCluster {
     /** Whether all nodes have format version 8. */
     boolean hasFormat8();
 
-    /** Null, or why a topic here can't have this override (unknown key, bad value). */
-    String configProblem(String key, String value);
-
-    /** The names of all topic configs. */
-    Collection<String> configNames();
-
-    /** Value of a topic key without an override; null when there is no such key. */
-    String configDefault(String key);
-
     Optional<LocalTopic> topic(String name);
 
     Set<String> topicNames();
@@ -150,32 +140,15 @@ public interface LocalCluster {
     /** Removes the marks of restores and recopies from those of the topics that no later command has changed. */
     CompletionStage<Void> finishRestores(List<LocalTopic> topics);
 
-    /** The mirror's running and recent operations. */
-    List<StoredOperation> operations(String mirror);
-
-    /** Completes with the index of the record. Refused with NOT_COORDINATOR unless the term is that of the mirror's coordinator. */
-    CompletionStage<Long> storeOperation(String mirror, int term, StoredOperation operation);
-
-    /** Adds, changes or (null value) removes overrides of a mirror topic. */
-    CompletionStage<Void> alterConfigs(String topic, Map<String, String> changes);
-
-    /** Overrides of a local topic; empty when there is none. */
-    Map<String, String> configs(String topic);
-
-    /**
-     * Lets retention and compaction run on a mirror topic for as long as these configs are in effect for it. Before this call, and after a
-     * restart, they remove nothing above the log start offset.
-     */
-    void allowCleaning(String topic, Map<String, String> configs);
-
-    /** Withdraws {@link #allowCleaning}. */
-    void suspendCleaning(String topic);
-
     /** No producer id up to this one is handed out any more, also not from a block that a broker has in hand. */
     CompletionStage<Void> passProducerId(long producerId);
 
     /** Pins the source cluster id, once. */
     CompletionStage<Void> pinSource(String mirror, String sourceClusterId);
+
+    LocalConfigs configs();
+
+    LocalOperations operations();
 
     LocalAcls acls();
 

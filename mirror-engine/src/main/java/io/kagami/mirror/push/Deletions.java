@@ -16,7 +16,7 @@ record Deletions(int partition, DestinationConfigs configs, long nowMs) {
     static Deletions of(MirrorContext mirror, MirrorPartition id) {
         return new Deletions(
                 id.partition(),
-                mirror.destinationConfigs(mirror.cluster().configs(id.topic())),
+                mirror.destinationConfigs(mirror.cluster().configs().overrides(id.topic())),
                 mirror.executor().nowMs());
     }
 

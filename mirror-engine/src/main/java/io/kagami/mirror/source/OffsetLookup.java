@@ -3,6 +3,7 @@ package io.kagami.mirror.source;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.OffsetRules.EpochAnswer;
+import io.kagami.mirror.loop.Batcher;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.AdminDriver.Batch;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
@@ -31,7 +32,7 @@ public final class OffsetLookup {
     private static final long INTERVAL_MS = 50;
 
     private final SourceCluster source;
-    private final PacedQueue<Request> requested;
+    private final Batcher<Request> requested;
 
     /**
      * @param lastEpoch the epoch whose end offset is wanted, or -1 for the log start offset only
@@ -65,7 +66,7 @@ public final class OffsetLookup {
 
     OffsetLookup(MirrorContext mirror, SourceCluster source) {
         this.source = source;
-        this.requested = new PacedQueue<>(mirror.executor(), () -> INTERVAL_MS, this::flush);
+        this.requested = Batcher.paced(mirror.executor(), () -> INTERVAL_MS, this::flush);
     }
 
     public void request(Request request) {

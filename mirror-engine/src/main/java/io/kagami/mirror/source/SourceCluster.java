@@ -3,6 +3,7 @@ package io.kagami.mirror.source;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.client.AnswerLost;
@@ -70,7 +71,7 @@ public final class SourceCluster {
     private final ProbeQueue probes;
     private final OffsetLookup offsets;
     private final SourceMirrors mirrors;
-    private final PacedQueue<Lookup> lookups;
+    private final Batcher<Lookup> lookups;
 
     private boolean reliableEpochs = true;
     private boolean redirects;
@@ -108,7 +109,7 @@ public final class SourceCluster {
         this.probes = new ProbeQueue(mirror, this);
         this.offsets = new OffsetLookup(mirror, this);
         this.mirrors = new SourceMirrors(mirror, this);
-        this.lookups = new PacedQueue<>(mirror.executor(), () -> SHARED_METADATA_INTERVAL_MS, this::lookUp);
+        this.lookups = Batcher.paced(mirror.executor(), () -> SHARED_METADATA_INTERVAL_MS, this::lookUp);
         this.onWrongCluster = onWrongCluster;
     }
 

@@ -8,6 +8,7 @@ import io.kagami.mirror.core.KnownCommon.Memory;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.LoopRules;
 import io.kagami.mirror.core.LoopRules.View;
+import io.kagami.mirror.loop.Batcher;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
@@ -43,7 +44,7 @@ public final class SourceMirrors {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final PacedQueue<Pending> requested;
+    private final Batcher<Pending> requested;
     /** By topic, from the last response. */
     private Map<String, View> views = Map.of();
 
@@ -83,7 +84,7 @@ public final class SourceMirrors {
     SourceMirrors(MirrorContext mirror, SourceCluster source) {
         this.mirror = mirror;
         this.source = source;
-        this.requested = new PacedQueue<>(mirror.executor(), () -> views.size() / TOPICS_PER_INTERVAL_MS, this::flush);
+        this.requested = Batcher.paced(mirror.executor(), () -> views.size() / TOPICS_PER_INTERVAL_MS, this::flush);
     }
 
     /** {@code then} runs once, in a later task, when {@link #loop} already reflects the response. */

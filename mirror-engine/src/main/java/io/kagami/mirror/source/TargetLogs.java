@@ -1,5 +1,6 @@
 package io.kagami.mirror.source;
 
+import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
@@ -39,8 +40,8 @@ public final class TargetLogs {
     }
 
     private final TargetClient client;
-    private final PacedQueue<Lookup<TargetLog>> logs;
-    private final PacedQueue<Lookup<Long>> watermarks;
+    private final Batcher<Lookup<TargetLog>> logs;
+    private final Batcher<Lookup<Long>> watermarks;
 
     public TargetLogs(TargetClient client) {
         this.client = client;
@@ -65,8 +66,8 @@ public final class TargetLogs {
                 .thenApply(results -> offsets(results).compose(TargetLogs::topicPartition));
     }
 
-    private <T> PacedQueue<Lookup<T>> queue(Round<T> round) {
-        return new PacedQueue<>(client.flow().loop(), () -> INTERVAL_MS, lookups -> send(round, lookups));
+    private <T> Batcher<Lookup<T>> queue(Round<T> round) {
+        return Batcher.paced(client.flow().loop(), () -> INTERVAL_MS, lookups -> send(round, lookups));
     }
 
     private <T> void send(Round<T> round, List<Lookup<T>> lookups) {

@@ -3,6 +3,7 @@ package io.kagami.mirror.source;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
+import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
@@ -35,11 +36,11 @@ public final class TargetReaders {
     private record Lookup(TargetTopics.Topic topic, CompletableFuture<Readers> result) {}
 
     private final TargetClient client;
-    private final PacedQueue<Lookup> lookups;
+    private final Batcher<Lookup> lookups;
 
     public TargetReaders(TargetClient client) {
         this.client = client;
-        this.lookups = new PacedQueue<>(client.flow().loop(), () -> INTERVAL_MS, this::send);
+        this.lookups = Batcher.paced(client.flow().loop(), () -> INTERVAL_MS, this::send);
     }
 
     /** Fails unless every broker lists its groups. */

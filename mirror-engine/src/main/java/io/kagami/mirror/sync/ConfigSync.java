@@ -188,7 +188,7 @@ public final class ConfigSync {
 
     private Inputs inputs(String topic) {
         return new Inputs(
-                mirror.cluster().configs(topic),
+                mirror.cluster().configs().overrides(topic),
                 configs.last(topic),
                 configs.isDenied(topic),
                 isActive(topic),
@@ -239,7 +239,7 @@ public final class ConfigSync {
     }
 
     private DestinationConfigs destination(String topic) {
-        return mirror.destinationConfigs(mirror.cluster().configs(topic));
+        return mirror.destinationConfigs(mirror.cluster().configs().overrides(topic));
     }
 
     private boolean isActive(String topic) {
@@ -364,7 +364,7 @@ public final class ConfigSync {
 
         private void alter(String topic, Map<String, String> changes, Runnable then) {
             mirror.onLoop(
-                    mirror.cluster().alterConfigs(topic, changes),
+                    mirror.cluster().configs().alter(topic, changes),
                     altered -> {
                         LOG.atInfo()
                                 .addKeyValue("mirror", mirror.name())
@@ -418,9 +418,9 @@ public final class ConfigSync {
                 if (coordinating) {
                     cleaningValues.put(topic, values);
                 }
-                mirror.cluster().allowCleaning(topic, values);
+                mirror.cluster().configs().allowCleaning(topic, values);
             } else {
-                mirror.cluster().suspendCleaning(topic);
+                mirror.cluster().configs().suspendCleaning(topic);
             }
         }
 

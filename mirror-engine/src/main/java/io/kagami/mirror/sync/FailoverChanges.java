@@ -118,7 +118,7 @@ public final class FailoverChanges {
     /** Describes the config changes that a restore applies, or those that a start leaves held. */
     public List<String> configs(String topic, boolean restores) {
         DestinationConfigs destination =
-                mirror.destinationConfigs(mirror.cluster().configs(topic));
+                mirror.destinationConfigs(mirror.cluster().configs().overrides(topic));
         return configs.sourceConfigs().last(topic).stream()
                 .flatMap(source ->
                         destination

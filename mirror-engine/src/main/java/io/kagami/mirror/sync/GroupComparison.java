@@ -147,8 +147,8 @@ public final class GroupComparison {
                 .add(new At(topic, key.partition()))));
         Map<String, StartOffsets> starts = new HashMap<>();
         ids.keySet()
-                .forEach(topic ->
-                        starts.put(topic, StartOffsets.of(mirror.cluster().configs(topic))));
+                .forEach(topic -> starts.put(
+                        topic, StartOffsets.of(mirror.cluster().configs().overrides(topic))));
         List<Row> rows = new ArrayList<>();
         partitions.forEach((group, all) -> {
             Standing standing = groups.getOrDefault(group, Standing.NONE);

@@ -105,6 +105,6 @@ public final class RetentionGuard implements RetentionCheck {
     }
 
     private DestinationConfigs destination(String topic) {
-        return mirror.destinationConfigs(mirror.cluster().configs(topic));
+        return mirror.destinationConfigs(mirror.cluster().configs().overrides(topic));
     }
 }

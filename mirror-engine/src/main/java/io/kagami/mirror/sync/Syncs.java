@@ -300,7 +300,7 @@ public final class Syncs {
         return difference.is(StatusCode.CONFIG_EXCLUDED)
                 || (difference.is(StatusCode.CONFIG_REFUSED)
                         && (key.equals(EffectiveConfigs.TIERED)
-                                || !mirror.cluster().configNames().contains(key)));
+                                || !mirror.cluster().configs().names().contains(key)));
     }
 
     private static void add(List<MirrorFinding> findings, Severity severity, FindingKind kind, List<Notice> notices) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class BatcherTest {
     private final ManualLoop loop = new ManualLoop();
     private final List<List<Integer>> batches = new ArrayList<>();
-    private final Batcher<Integer> batcher = new Batcher<>(loop, batches::add);
+    private final Batcher<Integer> batcher = Batcher.lingering(loop, batches::add);
 
     @Test
     void aLongBurstNeedsFewBatchesAndDoesNotDelayALaterItem() {
@@ -28,6 +28,20 @@ class BatcherTest {
         batcher.add(2);
         loop.advance(0);
         assertThat(batches).containsExactly(List.of(1, 2));
+    }
+
+    @Test
+    void aPacedBatchFollowsThePreviousOneAfterTheInterval() {
+        Batcher<Integer> paced = Batcher.paced(loop, () -> 100, batches::add);
+        paced.add(1);
+        loop.advance(0);
+        paced.add(2);
+        loop.advance(99);
+        paced.add(3);
+        assertThat(batches).containsExactly(List.of(1));
+
+        loop.advance(1);
+        assertThat(batches).containsExactly(List.of(1), List.of(2, 3));
     }
 
     /** Keeps one timer, which is all that a batcher needs. */

@@ -4,14 +4,11 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.Placement;
 import io.kagami.broker.config.ConfigContext;
 import io.kagami.broker.config.GroupConfigs;
-import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
 import io.kagami.broker.core.cluster.ClusterRules;
-import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.ForwardingSet;
 import io.kagami.broker.core.cluster.MirrorRecord.DesiredSet;
-import io.kagami.broker.core.cluster.MirrorRecord.OperationStored;
 import io.kagami.broker.core.cluster.MirrorRecord.RestoresFinished;
 import io.kagami.broker.core.cluster.MirrorRecord.SourceId;
 import io.kagami.broker.core.cluster.MirrorRecord.SourceIdsLearned;
@@ -25,21 +22,20 @@ import io.kagami.broker.core.cluster.ReplicationPolicy;
 import io.kagami.broker.core.cluster.TopicChange;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.replication.FullDisks;
-import io.kagami.broker.partition.CleaningGate;
 import io.kagami.broker.partition.PartitionTable;
-import io.kagami.log.LogOptions;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalAcls;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalCluster.TopicDelta;
+import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.ports.LocalGroupConfigs;
+import io.kagami.mirror.ports.LocalOperations;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.MirrorError;
 import java.util.ArrayList;
@@ -60,18 +56,12 @@ import org.apache.kafka.common.protocol.Errors;
 /** The cluster metadata as the mirror engine sees it. Thread-safe. */
 public final class ClusterMetadataPort implements LocalCluster {
     private final Cluster cluster;
-    private final Supplier<Map<String, String>> topicDefaults;
     private final int replicationFactor;
     private final Leadership leadership;
-    private final CleaningGate cleaning;
+    private final LocalConfigs topicConfigs;
     private final LocalAcls acls;
     private final LocalGroupConfigs groupConfigs;
     private final Supplier<FullDisks> fullDisks;
-
-    /** Consecutive topics of a sync usually have equal configs. */
-    private volatile Parsed lastCleaning;
-
-    private record Parsed(Map<String, String> configs, LogOptions options) {}
 
     /**
      * @param topicDefaults the topic config defaults that the broker's configuration sets
@@ -85,10 +75,9 @@ public final class ClusterMetadataPort implements LocalCluster {
             LocalAcls acls,
             ConfigContext configs) {
         this.cluster = cluster;
-        this.topicDefaults = topicDefaults;
         this.replicationFactor = replicationFactor;
         this.leadership = new ClusterLeadership(cluster);
-        this.cleaning = partitions.cleaning();
+        this.topicConfigs = new TopicConfigsPort(cluster, topicDefaults, partitions.cleaning());
         this.acls = acls;
         this.groupConfigs = new GroupConfigsPort(cluster, new GroupConfigs(cluster, configs));
         this.fullDisks = partitions::fullDisks;
@@ -97,16 +86,6 @@ public final class ClusterMetadataPort implements LocalCluster {
     @Override
     public String clusterId() {
         return cluster.image().clusterId();
-    }
-
-    @Override
-    public String configProblem(String key, String value) {
-        return TopicConfigs.problem(Map.of(key, value)).orElse(null);
-    }
-
-    @Override
-    public String configDefault(String key) {
-        return TopicConfigs.known(key) ? TopicConfigs.value(key, Map.of(), topicDefaults.get()) : null;
     }
 
     @Override
@@ -290,7 +269,7 @@ public final class ClusterMetadataPort implements LocalCluster {
                 .thenApply(image -> require(image, topic));
     }
 
-    private static <T> CompletionStage<T> unknown(String topic) {
+    static <T> CompletionStage<T> unknown(String topic) {
         return CompletableFuture.failedFuture(
                 new Refused(Errors.UNKNOWN_TOPIC_OR_PARTITION.code(), "There is no topic '" + topic + "'."));
     }
@@ -332,51 +311,6 @@ public final class ClusterMetadataPort implements LocalCluster {
     }
 
     @Override
-    public List<StoredOperation> operations(String mirror) {
-        return cluster.image().operations().of(mirror);
-    }
-
-    @Override
-    public CompletionStage<Long> storeOperation(String mirror, int term, StoredOperation operation) {
-        // A node of an earlier release cannot read the record. It may be dead, so a failover must not wait for its
-        // upgrade.
-        CompletionStage<ClusterImage> stored = cluster.image().brokers().tracksDamage()
-                ? cluster.propose(new OperationStored(mirror, term, operation))
-                : cluster.barrier();
-        return stored.thenApply(ClusterImage::index);
-    }
-
-    @Override
-    public CompletionStage<Void> alterConfigs(String topic, Map<String, String> changes) {
-        TopicImage existing = cluster.image().topics().get(topic);
-        if (existing == null) {
-            return unknown(topic);
-        }
-        return cluster.propose(new TopicConfigChanged(existing.id(), changes)).thenApply(image -> null);
-    }
-
-    @Override
-    public Map<String, String> configs(String topic) {
-        TopicImage existing = cluster.image().topics().get(topic);
-        return existing == null ? Map.of() : existing.configs();
-    }
-
-    @Override
-    public void allowCleaning(String topic, Map<String, String> configs) {
-        Parsed last = lastCleaning;
-        Parsed parsed = last != null && last.configs().equals(configs)
-                ? last
-                : new Parsed(configs, TopicConfigs.logOptions(configs, Map.of()));
-        lastCleaning = parsed;
-        topic(topic).ifPresent(local -> cleaning.allow(local.topicId(), parsed.options()));
-    }
-
-    @Override
-    public void suspendCleaning(String topic) {
-        topic(topic).ifPresent(local -> cleaning.suspend(local.topicId()));
-    }
-
-    @Override
     public CompletionStage<Void> passProducerId(long producerId) {
         ClusterImage now = cluster.image();
         ProducerIdRange own = ProducerIdRange.of(now.clusterId());
@@ -396,8 +330,13 @@ public final class ClusterMetadataPort implements LocalCluster {
     }
 
     @Override
-    public Collection<String> configNames() {
-        return TopicConfigs.names();
+    public LocalConfigs configs() {
+        return topicConfigs;
+    }
+
+    @Override
+    public LocalOperations operations() {
+        return new OperationsPort(cluster);
     }
 
     @Override

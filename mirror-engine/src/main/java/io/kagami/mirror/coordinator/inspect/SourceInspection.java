@@ -180,7 +180,11 @@ public final class SourceInspection {
                 case GROUPS_INCLUDE, GROUPS_EXCLUDE ->
                     match(key, patterns, groupsKnown ? groups : null, "source group");
                 case PROPERTIES_EXCLUDE ->
-                    match(key, patterns, new TreeSet<>(mirror.cluster().configNames()), "topic config");
+                    match(
+                            key,
+                            patterns,
+                            new TreeSet<>(mirror.cluster().configs().names()),
+                            "topic config");
                 default -> match(key, patterns, topics, "source topic");
             }
         });

@@ -279,7 +279,7 @@ public final class StartPlan {
                 add(Severity.UNKNOWN, FindingKind.CONFIG, topic, StatusCode.CONFIGS_NOT_RETURNED.of());
             } else {
                 boolean accepted = acceptsAll || mirror.cluster().topic(topic).isEmpty();
-                mirror.destinationConfigs(mirror.cluster().configs(topic))
+                mirror.destinationConfigs(mirror.cluster().configs().overrides(topic))
                         .synced(wanted, accepted)
                         .differences(wanted, accepted, StatusCode.CONFIG_WOULD_BE_HELD::of)
                         .forEach(notice -> differences.add(notice, topic));
@@ -291,7 +291,8 @@ public final class StartPlan {
     private void checkReplicas(List<String> started) {
         Findings withoutSpare = new Findings();
         for (String topic : started) {
-            DestinationConfigs now = mirror.destinationConfigs(mirror.cluster().configs(topic));
+            DestinationConfigs now =
+                    mirror.destinationConfigs(mirror.cluster().configs().overrides(topic));
             DestinationConfigs synced =
                     configs.last(topic).map(wanted -> now.synced(wanted, true)).orElse(now);
             if (mirror.cluster().lacksSpareReplica(topic, synced.overrides())) {

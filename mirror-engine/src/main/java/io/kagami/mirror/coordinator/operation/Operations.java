@@ -58,7 +58,7 @@ public final class Operations {
 
     /** Runs the operations that earlier coordinators have not finished. */
     public void resume() {
-        for (StoredOperation stored : mirror.cluster().operations(mirror.name())) {
+        for (StoredOperation stored : mirror.cluster().operations().of(mirror.name())) {
             if (!stored.hasEnded()) {
                 log(stored.status()).log("Resuming an operation");
                 Operation operation = new Operation(mirror.executor(), stored.request(), stored);
@@ -107,7 +107,7 @@ public final class Operations {
     }
 
     private Stream<MirrorOperation> stored() {
-        return mirror.cluster().operations(mirror.name()).stream().map(StoredOperation::status);
+        return mirror.cluster().operations().of(mirror.name()).stream().map(StoredOperation::status);
     }
 
     private Entry register(Operation operation) {
@@ -152,7 +152,7 @@ public final class Operations {
     }
 
     private CompletionStage<Long> store(StoredOperation operation) {
-        return mirror.cluster().storeOperation(mirror.name(), term, operation);
+        return mirror.cluster().operations().store(mirror.name(), term, operation);
     }
 
     private void run(Entry entry, Runnable command) {

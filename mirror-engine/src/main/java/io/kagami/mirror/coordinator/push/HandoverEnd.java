@@ -141,7 +141,7 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                         PushResults.naming(StatusCode.HANDOVER_OFFSETS_DIFFER, different), notices.stream())
                 .map(Notice::cause)
                 .toList();
-        boolean forced = peers.mirror().cluster().operations(peers.mirror().name()).stream()
+        boolean forced = peers.mirror().cluster().operations().of(peers.mirror().name()).stream()
                 .map(StoredOperation::request)
                 .anyMatch(request -> request != null
                         && request.kind() == MirrorOperation.Kind.HANDOVER

@@ -78,7 +78,7 @@ record PushPeers(
     }
 
     DestinationConfigs localConfigs(String topic) {
-        return mirror.destinationConfigs(mirror.cluster().configs(topic));
+        return mirror.destinationConfigs(mirror.cluster().configs().overrides(topic));
     }
 
     /** Names what somebody else has set on the target during the push. */

@@ -23,7 +23,7 @@ public final class LeftOutRanges {
 
     /** The topic's stored ranges, without the offsets that its logs have nevertheless. */
     public static StartOffsets of(MirrorContext mirror, LocalTopic topic, List<PartitionStatus> parts) {
-        StartOffsets stored = StartOffsets.of(mirror.cluster().configs(topic.name()));
+        StartOffsets stored = StartOffsets.of(mirror.cluster().configs().overrides(topic.name()));
         if (stored.isEmpty()) {
             return StartOffsets.NONE;
         }
@@ -57,7 +57,9 @@ public final class LeftOutRanges {
                 mirror.cluster().topic(topic.name()).filter(topic::equals).isPresent();
         if (unchanged && !Objects.equals(value, storedValue(mirror, topic))) {
             mirror.onLoop(
-                    mirror.cluster().alterConfigs(topic.name(), Collections.singletonMap(StartOffsets.CONFIG, value)),
+                    mirror.cluster()
+                            .configs()
+                            .alter(topic.name(), Collections.singletonMap(StartOffsets.CONFIG, value)),
                     stored -> {},
                     failure -> LOG.atWarn()
                             .addKeyValue("mirror", mirror.name())
@@ -68,6 +70,6 @@ public final class LeftOutRanges {
     }
 
     private static String storedValue(MirrorContext mirror, LocalTopic topic) {
-        return mirror.cluster().configs(topic.name()).get(StartOffsets.CONFIG);
+        return mirror.cluster().configs().overrides(topic.name()).get(StartOffsets.CONFIG);
     }
 }

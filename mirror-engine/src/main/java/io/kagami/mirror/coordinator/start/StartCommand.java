@@ -155,7 +155,8 @@ public final class StartCommand implements Runnable, TopicStarter.Observer {
                         .filter(result -> result.errorCode() == 0)
                         .map(TopicResult::topic)
                         .filter(name -> mirror.cluster()
-                                .lacksSpareReplica(name, mirror.cluster().configs(name)))
+                                .lacksSpareReplica(
+                                        name, mirror.cluster().configs().overrides(name)))
                         .sorted()
                         .toList());
     }

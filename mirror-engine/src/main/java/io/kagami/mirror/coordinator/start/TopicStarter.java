@@ -419,7 +419,7 @@ public final class TopicStarter {
                                     permits.contains(Permit.DRY_RUN) ? "the topic is already mirrored" : null));
             return;
         }
-        Optional<Notice> push = mirror.cluster().operations(mirror.name()).stream()
+        Optional<Notice> push = mirror.cluster().operations().of(mirror.name()).stream()
                 .filter(operation -> operation.startsPushOf(topic.name()))
                 .map(operation -> StatusCode.PUSH_STARTING.of(operation.status().id()))
                 .findFirst();

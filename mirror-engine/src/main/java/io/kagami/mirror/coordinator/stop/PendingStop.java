@@ -68,7 +68,7 @@ public final class PendingStop {
     void begin() {
         TopicSelection selection = selection();
         selection.refused().forEach(this::add);
-        for (StoredOperation other : mirror.cluster().operations(mirror.name())) {
+        for (StoredOperation other : mirror.cluster().operations().of(mirror.name())) {
             if (request.hasPatterns()
                     && !other.hasEnded()
                     && (other.status().kind() == MirrorOperation.Kind.START

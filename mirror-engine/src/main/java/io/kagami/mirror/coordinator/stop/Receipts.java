@@ -111,7 +111,7 @@ public final class Receipts {
         this.lags = lags;
         this.written = written;
         this.changes = mirror.cluster().topicDeltas(mirror.name());
-        this.released = new Batcher<>(
+        this.released = Batcher.lingering(
                 mirror.executor(), topics -> PartitionLeaders.batches(topics).forEach(this::request));
     }
 

@@ -2,7 +2,6 @@ package io.kagami.mirror.coordinator.stop;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.Findings;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
@@ -75,7 +74,7 @@ public record Upstream(List<MirrorDescription> mirrors, String failure) {
         for (MirrorDescription upstream : mirrors) {
             for (TopicSummary summary : TopicSummary.mirrored(upstream)) {
                 MirrorTopicDescription topic = summary.description();
-                if (!topics.contains(topic.topic()) || Desired.STOPPED.name().equals(topic.desiredState())) {
+                if (!topics.contains(topic.topic()) || summary.role() == TopicSummary.Role.STOPPED) {
                     continue;
                 }
                 LongSummaryStatistics times =

@@ -1,0 +1,26 @@
+package io.kagami.broker.mirror.ports;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.MirrorRecord.OperationStored;
+import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.ports.LocalOperations;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+record OperationsPort(Cluster cluster) implements LocalOperations {
+    @Override
+    public List<StoredOperation> of(String mirror) {
+        return cluster.image().operations().of(mirror);
+    }
+
+    @Override
+    public CompletionStage<Long> store(String mirror, int term, StoredOperation operation) {
+        // A node of an earlier release cannot read the record. It may be dead, so a failover must not wait for its
+        // upgrade.
+        CompletionStage<ClusterImage> stored = cluster.image().brokers().tracksDamage()
+                ? cluster.propose(new OperationStored(mirror, term, operation))
+                : cluster.barrier();
+        return stored.thenApply(ClusterImage::index);
+    }
+}

@@ -1,0 +1,81 @@
+package io.kagami.broker.mirror.ports;
+
+import io.kagami.broker.cluster.Cluster;
+import io.kagami.broker.config.TopicConfigs;
+import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.partition.CleaningGate;
+import io.kagami.log.LogOptions;
+import io.kagami.mirror.ports.LocalConfigs;
+import java.util.Collection;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/** Thread-safe. */
+final class TopicConfigsPort implements LocalConfigs {
+    private final Cluster cluster;
+    private final Supplier<Map<String, String>> topicDefaults;
+    private final CleaningGate cleaning;
+
+    /** Consecutive topics of a sync usually have equal configs. */
+    private volatile Parsed lastCleaning;
+
+    private record Parsed(Map<String, String> configs, LogOptions options) {}
+
+    TopicConfigsPort(Cluster cluster, Supplier<Map<String, String>> topicDefaults, CleaningGate cleaning) {
+        this.cluster = cluster;
+        this.topicDefaults = topicDefaults;
+        this.cleaning = cleaning;
+    }
+
+    @Override
+    public String problem(String key, String value) {
+        return TopicConfigs.problem(Map.of(key, value)).orElse(null);
+    }
+
+    @Override
+    public Collection<String> names() {
+        return TopicConfigs.names();
+    }
+
+    @Override
+    public String defaultValue(String key) {
+        return TopicConfigs.known(key) ? TopicConfigs.value(key, Map.of(), topicDefaults.get()) : null;
+    }
+
+    @Override
+    public Map<String, String> overrides(String topic) {
+        TopicImage existing = cluster.image().topics().get(topic);
+        return existing == null ? Map.of() : existing.configs();
+    }
+
+    @Override
+    public CompletionStage<Void> alter(String topic, Map<String, String> changes) {
+        TopicImage existing = cluster.image().topics().get(topic);
+        if (existing == null) {
+            return ClusterMetadataPort.unknown(topic);
+        }
+        return cluster.propose(new TopicConfigChanged(existing.id(), changes)).thenApply(image -> null);
+    }
+
+    @Override
+    public void allowCleaning(String topic, Map<String, String> configs) {
+        Parsed last = lastCleaning;
+        Parsed parsed = last != null && last.configs().equals(configs)
+                ? last
+                : new Parsed(configs, TopicConfigs.logOptions(configs, Map.of()));
+        lastCleaning = parsed;
+        find(topic).ifPresent(local -> cleaning.allow(local.id(), parsed.options()));
+    }
+
+    @Override
+    public void suspendCleaning(String topic) {
+        find(topic).ifPresent(local -> cleaning.suspend(local.id()));
+    }
+
+    private Optional<TopicImage> find(String topic) {
+        return Optional.ofNullable(cluster.image().topics().get(topic));
+    }
+}

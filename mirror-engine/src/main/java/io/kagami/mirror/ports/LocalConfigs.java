@@ -1,0 +1,32 @@
+package io.kagami.mirror.ports;
+
+import java.util.Collection;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/** The configs of local topics, and the cleaning that they allow. */
+public interface LocalConfigs {
+    /** Why a topic cannot have this override, or null. */
+    String problem(String key, String value);
+
+    /** The names of all topic configs. */
+    Collection<String> names();
+
+    /** Value of a topic key without an override; null when there is no such key. */
+    String defaultValue(String key);
+
+    /** Overrides of a local topic; empty when there is none. */
+    Map<String, String> overrides(String topic);
+
+    /** Adds, changes or (null value) removes overrides of a mirror topic. */
+    CompletionStage<Void> alter(String topic, Map<String, String> changes);
+
+    /**
+     * Lets retention and compaction run on a mirror topic for as long as these configs are in effect for it. Before this call, and after a
+     * restart, they remove nothing above the log start offset.
+     */
+    void allowCleaning(String topic, Map<String, String> configs);
+
+    /** Withdraws {@link #allowCleaning}. */
+    void suspendCleaning(String topic);
+}
