@@ -14,6 +14,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
@@ -76,14 +77,12 @@ public final class DeleteAction extends MirrorAction {
         }
         List<String> active = new ArrayList<>();
         List<TopicResult> kept = new ArrayList<>();
-        for (MirrorTopicDescription topic : described.topics()) {
-            if (topic.desiredState().equals("STOPPED")
-                    && topic.partitions().stream()
-                            .allMatch(partition -> partition.state().equals("STOPPED"))) {
+        for (TopicSummary topic : TopicSummary.mirrored(described)) {
+            if (topic.role() == TopicSummary.Role.STOPPED && topic.isStopped()) {
                 kept.add(new TopicResult(
-                        topic.topic(), (short) 0, "would be kept, with its records and its failover report"));
+                        topic.name(), (short) 0, "would be kept, with its records and its failover report"));
             } else {
-                active.add(topic.topic());
+                active.add(topic.name());
             }
         }
         return active.isEmpty()
