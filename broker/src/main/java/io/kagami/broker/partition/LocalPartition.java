@@ -74,6 +74,7 @@ final class LocalPartition implements Replica {
     private volatile int renewals;
     private volatile String mirror;
     private volatile int leaderEpoch;
+    private volatile int fetchedInEpoch = -1;
     private volatile TopicRules rules;
     private volatile boolean deleted;
 
@@ -266,8 +267,9 @@ final class LocalPartition implements Replica {
     }
 
     @Override
-    public boolean dropsDamagedTail(int self) {
+    public boolean dropsDamagedTail(int self, int fetchEpoch) {
         if (!hasDamagedTail(self)) {
+            fetchedInEpoch = fetchEpoch;
             return false;
         }
         change(() -> {
@@ -279,10 +281,11 @@ final class LocalPartition implements Replica {
         return true;
     }
 
-    /** An eligible replica keeps its log end, because it may be elected. */
+    /** An eligible replica keeps its log end, because it may be elected. So does one that has fetched, because the leader may be adding it to the ISR. */
     private boolean hasDamagedTail(int self) {
         LogView view = view();
         return view.intactEndOffset() < view.endOffset()
+                && fetchedInEpoch != leaderEpoch
                 && !role.image().isr().contains(self)
                 && !role.image().elr().contains(self);
     }

@@ -36,7 +36,7 @@ public interface Replica extends Partition {
 
     /**
      * Whether this follower must not fetch yet, because its log ends with placeholders, which would count as acknowledged batches. It then
-     * truncates them, and fetches those offsets like any that a crash has lost.
+     * truncates them, and fetches those offsets like any that a crash has lost. Must be asked before each fetch.
      */
-    boolean dropsDamagedTail(int self);
+    boolean dropsDamagedTail(int self, int fetchEpoch);
 }

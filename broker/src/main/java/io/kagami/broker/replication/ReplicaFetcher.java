@@ -248,8 +248,8 @@ final class ReplicaFetcher {
             pause(id, BACKOFF_MIN_MS);
             return;
         }
-        if (view.intactEndOffset() < view.endOffset()
-                && (replica.dropsDamagedTail(context.self()) || replica.view() != view)) {
+        if (replica.dropsDamagedTail(context.self(), assignment.leaderEpoch())
+                || (view.intactEndOffset() < view.endOffset() && replica.view() != view)) {
             pause(id, BACKOFF_MIN_MS);
             return;
         }
