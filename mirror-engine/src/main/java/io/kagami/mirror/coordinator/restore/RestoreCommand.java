@@ -236,7 +236,7 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
     /** The command would fail at its first poll for an unfinished restore that needs an operator. */
     private void preview(RestoreState first) {
         first.afterPoll(progress(first.waiting()), nowMs()).failures().forEach((topic, cause) -> {
-            if (cause.is(StatusCode.RESTORE_PENDING)) {
+            if (!cause.is(StatusCode.SUPERSEDED)) {
                 settle(TopicResults.invalidState(topic, cause));
             }
         });

@@ -41,7 +41,9 @@ public record RestoreState(Map<String, Long> copied, Map<String, Notice> failure
                 failed.put(topic, StatusCode.SUPERSEDED.of());
             }
             mirrored.getOrDefault(topic, Optional.empty()).ifPresent(progress -> {
-                if (progress.needsOperator() || idle) {
+                if (progress.equals(RefillProgress.PAUSED)) {
+                    failed.put(topic, StatusCode.TOPIC_PAUSED.of());
+                } else if (progress.needsOperator() || idle) {
                     failed.put(topic, StatusCode.RESTORE_PENDING.of().with("reason", progress.reason()));
                 } else {
                     next.put(topic, progress.copied());

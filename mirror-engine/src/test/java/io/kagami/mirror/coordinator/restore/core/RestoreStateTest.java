@@ -8,6 +8,7 @@ import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +49,7 @@ class RestoreStateTest {
                         0);
         assertThat(state.waiting()).containsExactly("behind");
         assertThat(state.failures()).containsOnlyKeys("paused", "stopped");
-        assertThat(state.failures().get("paused")).matches(cause -> cause.is(StatusCode.RESTORE_PENDING));
+        assertThat(state.failures().get("paused").remedy()).contains(Remedy.RESUME);
         assertThat(state.failures().get("stopped")).isEqualTo(StatusCode.SUPERSEDED.of());
     }
 
