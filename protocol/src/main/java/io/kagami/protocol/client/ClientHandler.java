@@ -41,6 +41,9 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
 
     private static final long SESSION_MS_MAX = TimeUnit.DAYS.toMillis(365);
 
+    /** A listener rejects an unauthenticated request at once, so a later close has another cause. */
+    private static final long REJECTION_NANOS = TimeUnit.SECONDS.toNanos(2);
+
     private final Node node;
     private final ChannelSecurity security;
     private final Duration requestTimeout;
@@ -317,7 +320,14 @@ final class ClientHandler extends ChannelInboundHandlerAdapter {
     }
 
     private String hint() {
-        return served || inFlight.isEmpty() ? "" : ConnectionFaults.earlyCloseHint(security, versionsReceived);
+        InFlight first = inFlight.peek();
+        if (served || first == null) {
+            return "";
+        }
+        long sentNanos = first.deadlineNanos() - timeout(first.apiKey()).toNanos();
+        return versionsReceived && Platform.nanoTime() - sentNanos > REJECTION_NANOS
+                ? ""
+                : ConnectionFaults.earlyCloseHint(security, versionsReceived);
     }
 
     @Override
