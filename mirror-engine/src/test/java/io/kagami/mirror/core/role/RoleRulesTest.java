@@ -55,6 +55,7 @@ class RoleRulesTest {
         roles.put("Stopping", new Stopping(STOP));
         roles.put("Stopped", new Writable(STOP, null));
         roles.put("Pushed", new Pushed(MIRROR, false, false, STOP));
+        roles.put("Pushed, never mirrored", new Pushed(MIRROR, false, false, Stop.NONE));
         roles.put("Push paused", new Pushed(MIRROR, true, false, STOP));
         roles.put("Push ending", new Pushed(MIRROR, false, true, STOP));
         roles.put("Handing over", new HandingOver(MIRROR, false, STOP));
