@@ -337,7 +337,7 @@ final class GroupSync {
 
         private void notMirroring(At at) {
             notMirrored.add(at);
-            problems.postponed(at.topic(), "partition " + at.partition() + " was not mirroring");
+            problems.postponed(at.topic(), at.topic() + "-" + at.partition() + " was not mirroring");
         }
 
         @Override

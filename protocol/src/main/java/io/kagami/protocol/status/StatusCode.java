@@ -282,6 +282,7 @@ public enum StatusCode {
     NOT_CAUGHT_UP("the mirror has not caught up yet<; {stall}>"),
     LAG_TOO_HIGH("the lag is above --max-lag<; {stall}>"),
     SYNC_FAILED("the last sync failed: {reason}"),
+    SYNC_POSTPONED("the last sync left work for a later round: {reason}"),
     SYNC_PENDING("the sync of {sync} has not completed yet"),
     LEDGER_ENTRIES("the loss ledger has {count} {kind}", Remedy.READ_LEDGER),
     COPY_DEFECT(
@@ -615,7 +616,7 @@ public enum StatusCode {
     FORWARD_NO_LATER_TOPICS(
             "topics that the mirror starts or discovers later refuse writes until they are forwarded too"),
     LATER_TOPICS_READ_ONLY(
-            "topics that were started after forwarding began are not forwarded, and refuse writes: {topics}",
+            "topics that were started or resumed after forwarding began are not forwarded, and refuse writes: {topics}",
             Remedy.FORWARD_LATER_TOPICS),
     FORWARD_NO_REPOINTING_BACK(
             "to move a consumer back to the source, restart it; if its address is only repointed, it can stall without an error"),

@@ -207,6 +207,21 @@ class ReadinessTest {
     }
 
     @Test
+    void anOffsetOfAPausedTopicIsPostponedAndNoFailureOfTheSync() {
+        simulate(1, 1, Map.of(), world -> {
+            world.configs.put("groups.sync.interval.ms", "1000");
+            mirror(world, "t0");
+            ok(world.operator.pause("t0"));
+            world.source.groups.commit("g", "t0", 0, 2, -1);
+            world.run(3_000);
+
+            assertThat(checked(world, Severity.ERROR))
+                    .anyMatch(notice -> notice.is(StatusCode.SYNC_POSTPONED))
+                    .noneMatch(notice -> notice.is(StatusCode.SYNC_FAILED));
+        });
+    }
+
+    @Test
     void aTopicIsNotReadyBeforeItsOffsetsAreSynced() {
         simulate(1, 1, Map.of("mirror.metadata.refresh.interval.ms", "60000"), world -> {
             mirror(world, "t0");

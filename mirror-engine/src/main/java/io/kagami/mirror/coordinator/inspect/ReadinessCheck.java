@@ -261,8 +261,9 @@ public final class ReadinessCheck {
         long lagMs = checkPartitions(statuses);
         Upstream.Verdict chain = upstream.judge(Set.copyOf(names()), Math.max(0, maxLagMs - Math.max(0, lagMs)));
         findings.addAll(chain.findings());
-        syncs.problems(names())
-                .forEach(problem -> add(Severity.ERROR, FindingKind.SYNC, StatusCode.SYNC_FAILED.of(problem)));
+        boolean failed = names().stream().anyMatch(name -> !syncs.failures(name).isEmpty());
+        StatusCode incomplete = failed || names().isEmpty() ? StatusCode.SYNC_FAILED : StatusCode.SYNC_POSTPONED;
+        syncs.problems(names()).forEach(problem -> add(Severity.ERROR, FindingKind.SYNC, incomplete.of(problem)));
         syncs.report().forEach(this::checkSync);
         if (!withoutOffsets().isEmpty() && syncs.problems(names()).isEmpty()) {
             add(
