@@ -73,7 +73,14 @@ final class LogLoader implements SegmentLoad.Sink {
      * @param unbrokenFrom a segment that begins above this begins where the one before ends; -1 when not known
      * @param aborted transactions in all transaction indexes; 0 when not known
      */
-    record Before(boolean clean, long recoveryPoint, long startOffset, long unbrokenFrom, long aborted) {}
+    record Before(boolean clean, long recoveryPoint, long startOffset, long unbrokenFrom, long aborted) {
+        /** Whether a gap between two segments is damage. Without the checkpoint, a checksum that has lost its segment still tells. */
+        boolean forbidsGap(Disk disk, Path directory, long endOffset, long nextBase) {
+            return (unbrokenFrom >= 0 && nextBase > unbrokenFrom)
+                    || (disk.exists(FileNames.of(directory, endOffset, FileNames.CHECKSUM))
+                            && !disk.exists(FileNames.of(directory, endOffset, FileNames.LOG)));
+        }
+    }
 
     /**
      * A log ready for use; the caller owns the segments.
@@ -242,7 +249,7 @@ final class LogLoader implements SegmentLoad.Sink {
                 segments.add(loaded.segment());
                 end = loaded.endOffset();
                 if (i < bases.size() - 1 && !continues(loaded.segment(), end, bases.get(i + 1))) {
-                    if (bases.get(i + 1) > before.unbrokenFrom() && before.unbrokenFrom() >= 0) {
+                    if (before.forbidsGap(disk, directory, end, bases.get(i + 1))) {
                         return null;
                     }
                     unbrokenFrom = bases.get(i + 1);
@@ -441,7 +448,7 @@ final class LogLoader implements SegmentLoad.Sink {
             }
             if (gap) {
                 // of Apache Kafka's segments it may be right, and then it was there when the log was first opened
-                if (before.unbrokenFrom() >= 0 && bases.get(i + 1) > before.unbrokenFrom()) {
+                if (before.forbidsGap(disk, directory, end, bases.get(i + 1))) {
                     throw missing(end, bases.get(i + 1));
                 }
                 unbrokenFrom = bases.get(i + 1);

@@ -9,6 +9,7 @@ import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.repair.LostOutcomes;
 import io.kagami.log.repair.Patch;
+import io.kagami.log.repair.RaisedEpochs;
 import io.kagami.log.repair.Refill;
 import io.kagami.log.repair.Staging;
 import io.kagami.log.repair.Survey;
@@ -87,9 +88,8 @@ final class LogRescue {
             long next = Optional.ofNullable(bases.higher(base)).orElse(Long.MAX_VALUE);
             boolean last = next == Long.MAX_VALUE;
             long end = rescue(base, next);
-            boolean contiguous = before.unbrokenFrom() >= 0
-                    && next > before.unbrokenFrom()
-                    && !(end == base && next - end > LogLoader.FAR);
+            boolean contiguous =
+                    before.forbidsGap(disk, directory, end, next) && !(end == base && next - end > LogLoader.FAR);
             if ((last || contiguous) && end < Math.min(next, knownEnd)) {
                 fillGap(end, Math.min(next, knownEnd), last);
             }
@@ -127,6 +127,13 @@ final class LogRescue {
                 replay(file);
                 return survey.nextOffset();
             }
+            if (checksum.isPresent() && survey.has(Kind.DAMAGED)) {
+                RaisedEpochs raised = new RaisedEpochs(epochs.lastEpoch());
+                survey(file, size, base, next, true, raised);
+                for (HeaderCorrection correction : raised.corrections()) {
+                    correction.apply(disk, path);
+                }
+            }
             List<Part> parts = flushedParts(survey.parts());
             boolean endUnknown = before.clean() && before.recoveryPoint() == 0;
             if (endUnknown && parts.size() < survey.parts().size()) {
@@ -139,8 +146,13 @@ final class LogRescue {
 
     private Survey survey(DiskFile file, long size, long base, long next, boolean checkCrc)
             throws IOException, Pace.Stopped {
+        return survey(file, size, base, next, checkCrc, batch -> {});
+    }
+
+    private Survey survey(DiskFile file, long size, long base, long next, boolean checkCrc, Survey.Visitor visitor)
+            throws IOException, Pace.Stopped {
         long endOffset = Math.min(next, Math.max(knownEnd, base + INDEXABLE_OFFSETS));
-        return new Survey(file::read, size, base, endOffset).run(checkCrc, batch -> {}, Pace.UNLIMITED);
+        return new Survey(file::read, size, base, endOffset).run(checkCrc, visitor, Pace.UNLIMITED);
     }
 
     private boolean covers(SegmentChecksum checksum, DiskFile file, long base, long next)

@@ -27,6 +27,7 @@ class LogRepairTest {
             PLAIN.with(new LogOptions.Compaction(true, 1_000, 0, Long.MAX_VALUE, 0.01));
     private static final int BASE_OFFSET = 6;
     private static final int LEADER_EPOCH = 15;
+    private static final int MAGIC = 16;
     private static final int RECORD = 70;
 
     @TempDir
@@ -116,6 +117,21 @@ class LogRepairTest {
         assertThat(replica.repair(intact).repairedSegments()).isEqualTo(flipped ? 1 : 0);
         assertThat(CompactedView.batches(replica.view())).isEqualTo(CompactedView.batches(intact.view()));
         assertThat(replica.directory().damagedLogs()).isEmpty();
+    }
+
+    @Test
+    void aRaisedEpochBesideADamagedBatchIsNotBelievedAtAStart() throws Exception {
+        RepairedLog intact = replica(PLAIN, 2);
+        RepairedLog damaged = replica(PLAIN, 2);
+        damaged.log().force();
+        damaged.directory().checkpoint();
+        damaged.flip(5, LEADER_EPOCH);
+        damaged.flip(6, MAGIC);
+        damaged.crashAndStart();
+
+        assertThat(damaged.view().lastEpoch()).isEqualTo(2);
+        damaged.repair(intact);
+        assertThat(CompactedView.batches(damaged.view())).isEqualTo(CompactedView.batches(intact.view()));
     }
 
     @Test

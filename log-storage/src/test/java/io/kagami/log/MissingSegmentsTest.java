@@ -120,6 +120,18 @@ class MissingSegmentsTest {
         opensWithout(4, 8);
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aChecksumRevealsItsMissingSegmentWhenTheCheckpointIsLostToo(boolean clean) throws IOException {
+        sevenBatches();
+        remove("0*4[.]log");
+        Files.delete(root.resolve(OffsetFiles.UNBROKEN_OFFSETS));
+        if (!clean) {
+            killed();
+        }
+        opensWithout(4, 8);
+    }
+
     @Test
     void aFileFromABackupRepairsTheLog() throws IOException, Pace.Stopped {
         sevenBatches();

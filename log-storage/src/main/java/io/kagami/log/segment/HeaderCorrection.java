@@ -49,6 +49,6 @@ public record HeaderCorrection(long position, ByteBuffer header) {
         LOG.atWarn()
                 .addKeyValue("segment", segment)
                 .addKeyValue("offset", BatchHeader.baseOffset(header, 0))
-                .log("Corrected a damaged batch header from the segment's checksum");
+                .log("Corrected a damaged batch header");
     }
 }
