@@ -35,6 +35,8 @@ final class Commands {
     /** The operator's request timeout, and a margin. */
     private static final long RESPONSE_MS = 330_000;
 
+    private static final long EXCLUDE_MS = 10_000;
+
     /** A dry run does not predict whether a lag ends in time. */
     private static final Set<StatusCode> TIMEOUTS = Set.of(StatusCode.NOT_DRAINED, StatusCode.NOT_HANDED_OVER);
 
@@ -184,6 +186,12 @@ final class Commands {
         } else if (order.command() == Command.APPLY) {
             Map<String, String> filters = anyFilters(order);
             requireSame(order, changesOf(apply(filters, true)), changesOf(apply(filters, false)));
+            if (filters.containsKey(EXCLUDE)) {
+                world.simulated.await(
+                        EXCLUDE_MS,
+                        () -> order.topics().stream().noneMatch(name -> world.role(name) == Role.MIRRORED),
+                        () -> order + " has excluded a topic that is still mirrored");
+            }
         } else {
             rehearseOnTopics(order);
         }
@@ -223,13 +231,24 @@ final class Commands {
                 Invariant.READINESS,
                 () -> "The check has passed, but the failover gets " + result);
         for (String name : unchanged ? order.topics() : List.<String>of()) {
-            boolean timedOut = TargetWorld.codes(result).stream().anyMatch(TIMEOUTS::contains);
+            boolean timedOut = TargetWorld.codes(result).stream().anyMatch(TIMEOUTS::contains)
+                    || (TargetWorld.codes(result).contains(StatusCode.FORWARD_UNAVAILABLE) && lags(name));
             world.require(
                     (errorOf(preview, name) == 0) == (errorOf(result, name) == 0) || timedOut,
                     Invariant.HONEST_DRY_RUN,
                     () -> order + " had the dry run " + preview + " and gets " + result);
             world.outcomes.accept(Outcome.REHEARSAL);
         }
+    }
+
+    /** A lag that was acceptable in the dry run can be too old a moment later. */
+    private boolean lags(String topic) {
+        return world.role(topic) == Role.MIRRORED
+                && LifecycleWorld.partitions(topic).stream().anyMatch(partition -> {
+                    ReplicaLog log = world.mirror.log(topic, partition.partition());
+                    SourceLog onSource = world.sourceLog(partition);
+                    return log != null && onSource != null && log.end() < onSource.end;
+                });
     }
 
     private List<?> stateOf(Order order) {

@@ -79,6 +79,9 @@ class ReconfigurationTest extends PartitionScenarios {
             world.awaitEqual();
             assertThat(health().text()).doesNotContain("t1");
             assertThat(message(world.operator.resume("t1"))).isEqualTo("the topic was not paused");
+
+            configure("topics.exclude", "t0");
+            world.awaitPhase("t0", Phase.PAUSED);
         });
     }
 

@@ -57,6 +57,22 @@ class StopTest {
     }
 
     @Test
+    void theLagOfAPausedPartitionIncludesLaterLeaderEpochs() {
+        simulate(world -> {
+            SourceLog log = mirrored(world);
+            ok(world.operator.pause("t1"));
+            world.run(3000);
+            world.source.elect(log);
+            world.source.produce(log, 3);
+            world.run(1000);
+
+            PartitionReceipt row = forceStop(world);
+            assertThat(row.sourceEndOffset()).isEqualTo(log.end);
+            assertThat(row.recordsBehind()).isPositive().isEqualTo(log.end - row.lastMirroredOffset());
+        });
+    }
+
+    @Test
     void aVerificationThatAStopOvertakesComparesNoMarkerWithTheSource() {
         MirrorWorld.simulate(world -> {
             Stops.mirrored(world);
