@@ -359,6 +359,7 @@ public enum StatusCode {
     NO_SUCH_PARTITION("partition {partition} is not among the partitions that can be compared"),
     TOPIC_NOT_SERVED("the source does not serve the topic: {error}"),
     SOURCE_END_UNKNOWN("the source's end offset is unknown: {reason}"),
+    ALIGNMENT_PENDING("the log is not aligned with the source yet"),
     STOP_OFFSET_UNKNOWN("the offset at which it failed over is unknown"),
     FAILED_OVER("failed over, so group offsets, configs and records after the failover were not compared"),
     RESTORED_NOT_COMPARED(

@@ -147,6 +147,24 @@ class RestoreTest {
     }
 
     @Test
+    void aVerificationDoesNotCompareTheRecordsThatARestoreIsAboutToTruncate() {
+        simulate(Map.of(), () -> {
+            drill();
+            var restore = world.operator.async(() -> world.operator.restore("t0"));
+            world.await("the restore's start", this::isRestoring);
+            world.source.epochsError = Errors.NOT_LEADER_OR_FOLLOWER;
+
+            var verification = world.operator.verify("t0");
+
+            assertThat(verification.ranges()).isEmpty();
+            assertThat(verification.findings())
+                    .anyMatch(finding -> finding.notice().is(StatusCode.ALIGNMENT_PENDING));
+            world.source.epochsError = Errors.NONE;
+            ok(restore.join());
+        });
+    }
+
+    @Test
     void aPlainStartNamesWhatItLeavesDifferent() {
         simulate(Map.of(), () -> {
             drill();

@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -178,6 +179,8 @@ public final class TopicVerification {
             problem = StatusCode.SOURCE_END_UNKNOWN.of(sourceEnd.error());
         } else if (stopped && !mirroredEnds.containsKey(id)) {
             problem = StatusCode.STOP_OFFSET_UNKNOWN.of();
+        } else if (!stopped && awaitsAlignment(part)) {
+            problem = StatusCode.ALIGNMENT_PENDING.of();
         }
         if (problem != null) {
             unknown.add(problem, id.toString());
@@ -192,6 +195,13 @@ public final class TopicVerification {
                 part.fetch().sourceStart(),
                 sourceEnd.offset(),
                 log.sizeInBytes()));
+    }
+
+    /** After a start or a restore, the log has this cluster's own records until the alignment truncates them. */
+    private static boolean awaitsAlignment(PartitionStatus part) {
+        return part.state() != null
+                && (part.phase() == Phase.STOPPED
+                        || (part.phase() != Phase.FAILED && part.state().unsettled()));
     }
 
     private void respond() {
