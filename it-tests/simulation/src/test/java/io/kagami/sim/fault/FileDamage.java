@@ -60,6 +60,9 @@ final class FileDamage {
                 : faults.pick(List.copyOf(byKind.keySet()));
         damagedKinds.add(kind);
         Path file = faults.pick(byKind.get(kind));
+        if (node.running() && file.toString().endsWith(".tmp")) {
+            return; // It is being written, so its loss would be a failed write and no decay.
+        }
         long size = INDEXES.contains(kind) ? withoutPadding(file) : NodeFiles.size(file);
         List<Located> batches = kind.equals(SEGMENT) ? NodeFiles.batches(file) : List.of();
         List<Located> copied = copied(file, batches);

@@ -14,6 +14,7 @@ import io.kagami.sim.world.Invariant;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.apache.kafka.common.TopicPartition;
 
 /** An operator who wants a topic to be mirrored or writable, and knows only the obvious command and the remedies that the notices name. */
 final class Remedies {
@@ -114,8 +115,19 @@ final class Remedies {
                     return log != null
                             && onSource != null
                             && log.end() == onSource.end
+                            && isCommitted(partition)
                             && (role == Role.PUSHED || (state != null && state.phase() == Phase.MIRRORING));
                 });
+    }
+
+    private boolean isCommitted(TopicPartition partition) {
+        return world.mirror
+                .leader(partition.topic(), partition.partition())
+                .partitions()
+                .replica(partition.topic(), partition.partition())
+                .filter(leader ->
+                        leader.watermarks(leader.view()).high() == leader.view().endOffset())
+                .isPresent();
     }
 
     private void follow(Order order, int depth) {

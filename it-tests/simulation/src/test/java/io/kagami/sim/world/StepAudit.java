@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.replication.ReplicaState;
 import io.kagami.broker.mirror.shard.LedShards;
+import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Replica;
 import io.kagami.log.PartitionLog;
 import io.kagami.sim.disk.PageCache;
@@ -70,12 +71,13 @@ final class StepAudit {
         }
     }
 
-    /** A leader appends the next batch only after it has responded, so nothing may be unflushed at a response. */
+    /** A leader appends the next batch only after it has responded, so only the remains of a failed append may be unflushed at a response. */
     private void checkFlushed(Node node, LedShards.Shard<?, ?> shard) {
         TopicPartition partition =
                 new TopicPartition(shard.partition().topic(), shard.partition().partition());
         require(
                 shard.partition().tenure() != shard.tenure()
+                        || shard.partition().mode() == Partition.Mode.OFFLINE
                         || NodeFiles.of(node, partition, ".log").stream()
                                 .noneMatch(file -> PageCache.unflushed(file).hasRemaining()),
                 Invariant.FLUSHED,
