@@ -15,6 +15,7 @@ import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
@@ -65,7 +66,11 @@ class GroupComparisonTest {
                         null,
                         port(
                                 LocalCluster.class,
-                                Map.of("configs", arguments -> Map.of(), "topic", arguments -> Optional.empty())),
+                                Map.of(
+                                        "configs",
+                                        arguments -> port(LocalConfigs.class, "overrides", topic -> Map.of()),
+                                        "topic",
+                                        arguments -> Optional.empty())),
                         null,
                         null,
                         port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
