@@ -56,7 +56,7 @@ public final class FileLogDirectory implements LogDirectory {
             log -> !log.offline()
                     && (!log.view().damage().isEmpty()
                             || log.integrity().orElseThrow().needsRepair()
-|| log.integrity().orElseThrow().isVerificationRequested()));
+                            || log.integrity().orElseThrow().isVerificationRequested()));
     private final LogSelection flushedByTime = new LogSelection(
             logs.values(),
             log -> log instanceof SegmentedLog && log.options().flush().ms() < Long.MAX_VALUE);

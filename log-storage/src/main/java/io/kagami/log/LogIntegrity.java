@@ -1,7 +1,5 @@
 package io.kagami.log;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import static io.kagami.log.LogCleaning.onWriter;
 
 import io.kagami.log.clean.Pace;
@@ -14,6 +12,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;

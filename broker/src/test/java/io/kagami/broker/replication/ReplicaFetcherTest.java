@@ -76,7 +76,17 @@ class ReplicaFetcherTest {
                         "lastEpoch",
                         any -> 0));
         return new Assignment(
-                stub(Replica.class, Map.of("view", any -> view, "leaderEpoch", any -> 1, "replicate", any -> applied)),
+                stub(
+                        Replica.class,
+                        Map.of(
+                                "view",
+                                any -> view,
+                                "leaderEpoch",
+                                any -> 1,
+                                "dropsDamagedTail",
+                                any -> false,
+                                "replicate",
+                                any -> applied)),
                 1);
     }
 
