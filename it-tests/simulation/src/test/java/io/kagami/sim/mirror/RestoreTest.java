@@ -310,8 +310,8 @@ class RestoreTest {
                     .anyMatch(finding -> finding.notice().is(StatusCode.RESTORE_PENDING));
             assertThat(codes(world.operator.stop("t0"))).containsExactly(StatusCode.RESTORE_PENDING);
             ok(world.operator.pause("t0"));
-            assertThat(codes(operation.join())).containsExactly(StatusCode.RESTORE_PENDING);
-            assertThat(codes(world.operator.restore("t0", Permit.DRY_RUN))).containsExactly(StatusCode.RESTORE_PENDING);
+            assertThat(codes(operation.join())).containsExactly(StatusCode.TOPIC_PAUSED);
+            assertThat(codes(world.operator.restore("t0", Permit.DRY_RUN))).containsExactly(StatusCode.TOPIC_PAUSED);
 
             world.source.groups.denied.clear();
             world.crash();
