@@ -14,6 +14,7 @@ import java.util.stream.LongStream;
 /** The seeds of a test. {@code -Dseed} replays one, and {@code -Dseeds} with {@code -Dseeds.from} runs a range. */
 public final class Seeds {
     private static final int REPLAYS = 2;
+    private static final int QUICK = 2;
 
     private Seeds() {}
 
@@ -28,6 +29,13 @@ public final class Seeds {
         long from = Long.getLong("seed", Long.getLong("seeds.from", 1));
         return LongStream.range(
                 from, from + (System.getProperty("seed") != null ? 1 : Integer.getInteger("seeds", countByDefault)));
+    }
+
+    /** The quick tier's share of a swarm whose test is in the full tier. Chosen seeds are left to that test. */
+    public static void first(LongConsumer run) {
+        if (!chosen()) {
+            forEach(QUICK, run);
+        }
     }
 
     /** One seed of a swarm. It reports each outcome that it reaches, and returns a hash of all events and disks. */

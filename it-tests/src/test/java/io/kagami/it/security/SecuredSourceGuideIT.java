@@ -6,6 +6,7 @@ import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Cli;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.KafkaTools;
 import io.kagami.it.support.RawComparer;
 import io.kagami.it.support.Seed;
@@ -32,6 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Follows docs/mirror/secured-source.md against Kafka 3.9.1: a shell runs the page's code blocks with only the two addresses replaced. */
+@FullTier
 class SecuredSourceGuideIT {
     private static final Pattern CODE_BLOCK = Pattern.compile("(?s)```(\\w+)\n(.*?)```");
     private static final List<String> TOPICS = List.of("orders", "payments");

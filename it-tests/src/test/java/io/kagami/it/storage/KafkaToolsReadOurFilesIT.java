@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
 import io.kagami.it.support.IrregularLogs;
 import io.kagami.it.support.KagamiProcess;
 import io.kagami.it.support.RawComparer;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** Kafka's own dump-log tool reads all that lies in our data directory without complaint: mirrored, produced, compacted, transactional. */
 @ExtendWith(Sources.class)
+@FullTier
 class KafkaToolsReadOurFilesIT {
     private static final String TOOL = "org.apache.kafka.tools.DumpLogSegments";
     private static final List<String> MIRRORED = List.of("dumped", "dumped-transactions");

@@ -1,6 +1,7 @@
 package io.kagami.sim.forward;
 
 import io.kagami.sim.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ForwardSwarmTest {
@@ -8,6 +9,12 @@ class ForwardSwarmTest {
     private static final int SEEDS_MAX = 200;
 
     @Test
+    void theFirstSeedsPass() {
+        Seeds.first(seed -> ForwardSwarm.run(seed, outcome -> {}));
+    }
+
+    @Test
+    @Tag("full")
     void noAcknowledgedWriteIsLostOrRepeated() {
         Seeds.explore(SEEDS, SEEDS_MAX, Outcome.class, ForwardSwarm::run);
     }

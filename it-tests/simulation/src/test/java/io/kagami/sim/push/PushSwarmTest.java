@@ -1,6 +1,7 @@
 package io.kagami.sim.push;
 
 import io.kagami.sim.Seeds;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PushSwarmTest {
@@ -8,6 +9,12 @@ class PushSwarmTest {
     private static final int SEEDS_MAX = 200;
 
     @Test
+    void theFirstSeedsPass() {
+        Seeds.first(seed -> PushSwarm.run(seed, outcome -> {}));
+    }
+
+    @Test
+    @Tag("full")
     void aPushIsIdenticalOrFails() {
         Seeds.explore(SEEDS, SEEDS_MAX, Outcome.class, PushSwarm::run);
     }
