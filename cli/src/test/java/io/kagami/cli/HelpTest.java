@@ -21,9 +21,9 @@ import picocli.CommandLine.Model.CommandSpec;
 class HelpTest {
     private static final Path REFERENCE = Path.of("../docs/reference/cli.md");
 
-    private static CommandLine root() {
+    private static CommandLine root(String... arguments) {
         PrintWriter discarded = new PrintWriter(Writer.nullWriter());
-        return Shell.commandLine(Screen.plain(discarded, discarded), options -> new FakeCluster());
+        return Shell.commandLine(Screen.plain(discarded, discarded), options -> new FakeCluster(), arguments);
     }
 
     private static Stream<CommandSpec> withSubcommands(CommandLine command) {
@@ -48,7 +48,7 @@ class HelpTest {
 
     private static void assertAccepted(String example) {
         String[] arguments = arguments(example);
-        root().parseArgs(arguments);
+        root(arguments).parseArgs(arguments);
         // These commands validate option combinations after parsing.
         if (List.of("mirrors", "configs").contains(arguments[0])) {
             ShellRun shell = new ShellRun();

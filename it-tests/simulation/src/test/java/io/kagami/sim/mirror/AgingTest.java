@@ -90,6 +90,7 @@ class AgingTest {
     private long producerIds;
 
     @Test
+    @Tag("full")
     void tenTimesTheChurnLeavesAStandbyAsLarge() {
         assertBounded(growth(1));
     }

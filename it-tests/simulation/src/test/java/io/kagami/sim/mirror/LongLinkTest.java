@@ -15,6 +15,7 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigResource;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -23,6 +24,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Catch-up over a link with a limited bandwidth. Rates and sizes are written at full scale, and divided by {@link #scale}, as are the mirror's limits.
  * {@code -Dlink.scale=1} runs them as written, with the default limits, and needs more than 2 GB of heap.
  */
+@Tag("full")
 class LongLinkTest {
 
     private static final int BATCH_BYTES = 64_000;

@@ -23,12 +23,14 @@ import java.util.Map;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Damaged replicas are repaired from each other. The source is dead wherever it could hide a failure of that. */
+@Tag("full")
 class ReplicaRepairTest extends DamageScenarios {
     private void onThreeNodes(Runnable scenario) {
         settings.put("offsets.topic.num.partitions", "1");

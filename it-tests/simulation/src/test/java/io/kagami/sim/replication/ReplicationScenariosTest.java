@@ -27,6 +27,7 @@ import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Faults that the swarm has found. Each is a scenario, because a seed leads to its fault only until the product changes. */
@@ -170,6 +171,7 @@ class ReplicationScenariosTest {
 
     /** Without a controller, the session of the node's former process cannot expire. */
     @Test
+    @Tag("full")
     void anEmptiedNodeWaitsOutAQuorumOutageBeforeItTakesItsIdAsUsed() {
         simulate(3, () -> {
             Node controller = world.node(world.node(1).cluster().quorum().leaderId());
