@@ -64,6 +64,24 @@ public final class ConnectionOptions {
         }
     }
 
+    /** A command that reaches the same cluster when it is pasted, such as {@code kagami mirrors receipt prod --command-config admin.properties}. */
+    public String suggest(String arguments) {
+        return "kagami " + arguments
+                + (bootstrapServers == null ? "" : " --bootstrap-server " + quote(String.join(",", bootstrapServers)))
+                + (commandConfig == null ? "" : " --command-config " + quote(commandConfig.toString()));
+    }
+
+    /** One word for a POSIX shell. */
+    public static String quote(String word) {
+        return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+    }
+
+    /** The first address of the cluster, for a prompt. */
+    public String target(Clusters clusters) {
+        String defaultServers = clusters instanceof ShellConnection shell ? shell.address() : DEFAULT_SERVER;
+        return options(Duration.ZERO, defaultServers).bootstrapServers().get(0);
+    }
+
     private ParameterException invalidServer(IllegalArgumentException cause) {
         return new ParameterException(spec.commandLine(), "--bootstrap-server: " + cause.getMessage(), cause);
     }
