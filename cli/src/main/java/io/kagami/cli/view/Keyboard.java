@@ -12,6 +12,13 @@ public interface Keyboard {
     /** Returns null at the end of the input, or after Ctrl-C. */
     String readLine(String prompt);
 
+    /** Reads a line without echoing it. Also returns null if the echo cannot be turned off. */
+    @SuppressWarnings("SystemConsoleNull") // null without a terminal on JDK 17
+    default String readPassword(String prompt) {
+        char[] typed = System.console() == null ? null : System.console().readPassword("%s", prompt);
+        return typed == null ? null : new String(typed);
+    }
+
     /** Reads standard input. Ctrl-C ends the process. */
     static Keyboard ofProcess(PrintWriter terminal) {
         return prompt -> {
