@@ -5,6 +5,7 @@ import io.kagami.broker.config.ConfigOverride;
 import io.kagami.broker.config.ImageConfig;
 import io.kagami.broker.config.TopicConfigs;
 import io.kagami.log.StorageFault;
+import io.kagami.protocol.Transports;
 import io.kagami.raft.StoreFault;
 import java.io.IOException;
 import java.io.PrintStream;
@@ -38,6 +39,7 @@ public final class Main {
     private Main() {}
 
     public static void main(String[] args) throws InterruptedException {
+        Transports.setMachineId();
         initializeLibraries();
         int code = run(args, System.err);
         if (code != OK) {

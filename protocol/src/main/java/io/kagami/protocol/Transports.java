@@ -32,4 +32,12 @@ public final class Transports {
             socket.config().setTcpCork(held);
         }
     }
+
+    /**
+     * Keeps Netty from searching for a hardware address, which logs a warning on a host that has none. The value is only part of channel IDs, which
+     * never leave the process. Call it before the first channel is created.
+     */
+    public static void setMachineId() {
+        System.getProperties().putIfAbsent("io.netty.machineId", "02:00:00:00:00:00");
+    }
 }
