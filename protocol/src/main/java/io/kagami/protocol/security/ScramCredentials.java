@@ -1,5 +1,6 @@
 package io.kagami.protocol.security;
 
+import java.security.InvalidKeyException;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
 import java.util.Map;
@@ -49,6 +50,15 @@ public final class ScramCredentials {
     public static String fromSaltedPassword(String mechanism, byte[] salt, byte[] saltedPassword, int iterations) {
         return ScramCredentialUtils.credentialToString(
                 formatter(mechanism).generateCredential(salt, saltedPassword, iterations));
+    }
+
+    /** What a client sends to a broker in place of the password. */
+    public static byte[] saltedPassword(String mechanism, String password, byte[] salt, int iterations) {
+        try {
+            return formatter(mechanism).saltedPassword(password, salt, iterations);
+        } catch (InvalidKeyException e) {
+            throw new IllegalArgumentException("the password is not a valid key for " + mechanism, e);
+        }
     }
 
     public static int iterations(String credential) {

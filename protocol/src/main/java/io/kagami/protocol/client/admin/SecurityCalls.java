@@ -5,6 +5,7 @@ import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclFilter;
 import io.kagami.protocol.acl.AclMessages;
 import io.kagami.protocol.security.ScramCredentials;
+import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -12,6 +13,10 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialDeletion;
+import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData.ScramCredentialUpsertion;
+import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
@@ -25,7 +30,7 @@ import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.resource.PatternType;
 
-/** Lists and changes ACLs, and lists SCRAM users. */
+/** Lists and changes ACLs and SCRAM users. */
 public final class SecurityCalls {
     /** The level of 4.4-IV1, from which Kafka accepts CIDR ranges in ACLs (KIP-1276). */
     private static final short CIDR_METADATA_VERSION = 32;
@@ -102,6 +107,34 @@ public final class SecurityCalls {
                 request,
                 DescribeUserScramCredentialsResponseData.class,
                 response -> Result.of(response.errorCode(), response.errorMessage(), () -> mechanisms(response)));
+    }
+
+    /** Creates or replaces a credential. The request contains only the salted password. */
+    public static Call<Result<Void>> upsertScramCredential(String user, String mechanism, String password) {
+        byte[] salt = ScramCredentials.randomSeed().getBytes(StandardCharsets.UTF_8);
+        int iterations = ScramCredentials.ITERATIONS_MIN;
+        return alterScram(new AlterUserScramCredentialsRequestData()
+                .setUpsertions(List.of(new ScramCredentialUpsertion()
+                        .setName(user)
+                        .setMechanism(ScramCredentials.mechanismType(mechanism))
+                        .setIterations(iterations)
+                        .setSalt(salt)
+                        .setSaltedPassword(ScramCredentials.saltedPassword(mechanism, password, salt, iterations)))));
+    }
+
+    public static Call<Result<Void>> deleteScramCredential(String user, String mechanism) {
+        return alterScram(new AlterUserScramCredentialsRequestData()
+                .setDeletions(List.of(new ScramCredentialDeletion()
+                        .setName(user)
+                        .setMechanism(ScramCredentials.mechanismType(mechanism)))));
+    }
+
+    private static Call<Result<Void>> alterScram(AlterUserScramCredentialsRequestData request) {
+        return Call.of(
+                request,
+                AlterUserScramCredentialsResponseData.class,
+                response ->
+                        Results.single(response.results(), row -> Result.status(row.errorCode(), row.errorMessage())));
     }
 
     private static Map<String, List<String>> mechanisms(DescribeUserScramCredentialsResponseData response) {
