@@ -1,18 +1,27 @@
 package io.kagami.cli.connection;
 
+import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.config.InvalidConfig;
+import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** How a command reaches its cluster. */
+/**
+ * How a command reaches its cluster: by its options, or else by the connection of {@code kagami shell} or the environment variables. Credentials that
+ * the command does not name itself are never sent to another cluster than their own.
+ */
 public final class ConnectionOptions {
+    private static final String SERVER_VARIABLE = "KAGAMI_BOOTSTRAP_SERVER";
+    private static final String CONFIG_VARIABLE = "KAGAMI_COMMAND_CONFIG";
     private static final String DEFAULT_SERVER = "127.0.0.1:9092";
     private static final int FRAME_BYTES_MAX = 100 * 1024 * 1024;
     private static final int CONNECT_TIMEOUT_MS = 10_000;
@@ -22,19 +31,23 @@ public final class ConnectionOptions {
             names = "--bootstrap-server",
             paramLabel = "HOST:PORT",
             split = ",",
-            description = "Brokers to connect to. Default: the brokers in --command-config, or else 127.0.0.1:9092.")
+            description = "Brokers to connect to. Default: the brokers in --command-config, " + SERVER_VARIABLE
+                    + ", or else 127.0.0.1:9092.")
     private List<String> bootstrapServers;
 
     @Option(
             names = "--command-config",
             paramLabel = "FILE",
-            description = "Kafka client properties, such as TLS and SASL settings.")
+            description = "Kafka client properties, such as TLS and SASL settings. Default: " + CONFIG_VARIABLE + ".")
     private Path commandConfig;
 
     @Spec(Spec.Target.MIXEE)
     private CommandSpec spec;
 
-    private ClientConfig config;
+    /** @param origin the option or variable that an invalid server is reported under */
+    private record Resolved(List<String> servers, String origin, ClientConfig config) {}
+
+    private Resolved resolved;
 
     public Wire connect(Clusters clusters) {
         return connect(clusters, Duration.ZERO);
@@ -45,9 +58,7 @@ public final class ConnectionOptions {
         if (clusters instanceof ShellConnection shell && bootstrapServers == null && commandConfig == null) {
             return shell.wire(patience);
         }
-        // Inside kagami shell, a command with connection options never receives the shell's credentials.
-        ClientOptions options =
-                options(patience, clusters instanceof ShellConnection shell ? shell.address() : DEFAULT_SERVER);
+        ClientOptions options = options(patience, clusters);
         try {
             return new Wire(clusters.client(options), options, "--bootstrap-server");
         } catch (IllegalArgumentException e) {
@@ -58,51 +69,109 @@ public final class ConnectionOptions {
     /** Validates the options and returns the connection that the commands of {@code kagami shell} share. */
     public ShellConnection share(Clusters clusters) {
         try {
-            return new ShellConnection(clusters, patience -> options(patience, DEFAULT_SERVER));
+            return new ShellConnection(clusters, patience -> options(patience, clusters));
         } catch (IllegalArgumentException e) {
             throw invalidServer(e);
         }
     }
 
-    /** A command that reaches the same cluster when it is pasted, such as {@code kagami mirrors receipt prod --command-config admin.properties}. */
+    /**
+     * A command that reaches the same cluster when it is pasted, such as {@code kagami mirrors receipt prod --command-config admin.properties}. It
+     * repeats only the options, because the environment variables and the connection of {@code kagami shell} apply to the next command too.
+     */
     public String suggest(String arguments) {
-        return "kagami " + arguments
+        int separator = arguments.indexOf(" -- ");
+        int endOfOptions = separator < 0 ? arguments.length() : separator;
+        return "kagami " + arguments.substring(0, endOfOptions)
                 + (bootstrapServers == null ? "" : " --bootstrap-server " + quote(String.join(",", bootstrapServers)))
-                + (commandConfig == null ? "" : " --command-config " + quote(commandConfig.toString()));
+                + (commandConfig == null ? "" : " --command-config " + quote(commandConfig.toString()))
+                + arguments.substring(endOfOptions);
     }
 
-    /** One word for a POSIX shell. */
+    /** One word for a POSIX shell, zsh or {@code kagami shell}. */
     public static String quote(String word) {
-        return word.matches("[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
+        return word.matches("(?!=)[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 
     /** The first address of the cluster, for a prompt. */
     public String target(Clusters clusters) {
-        String defaultServers = clusters instanceof ShellConnection shell ? shell.address() : DEFAULT_SERVER;
-        return options(Duration.ZERO, defaultServers).bootstrapServers().get(0);
+        return resolved(clusters).servers().stream().findFirst().orElse("").strip();
     }
 
     private ParameterException invalidServer(IllegalArgumentException cause) {
-        return new ParameterException(spec.commandLine(), "--bootstrap-server: " + cause.getMessage(), cause);
+        String origin = resolved == null ? "--bootstrap-server" : resolved.origin();
+        return new ParameterException(spec.commandLine(), origin + ": " + cause.getMessage(), cause);
     }
 
-    private ClientOptions options(Duration patience, String defaultServers) {
-        if (config == null) {
-            config = ClientConfig.read(commandConfig, spec.commandLine().getErr());
+    private Resolved resolved(Clusters clusters) {
+        if (resolved == null) {
+            resolved = resolve(clusters);
         }
-        Map<String, String> values = config.values();
+        return resolved;
+    }
+
+    /** A {@link ShellConnection} has no environment, so a command with connection options never receives the shell's credentials. */
+    private Resolved resolve(Clusters clusters) {
+        List<String> variableServers = split(clusters.environment().get(SERVER_VARIABLE));
+        String variableFile = clusters.environment().getOrDefault(CONFIG_VARIABLE, "");
+        boolean fromVariable = commandConfig == null && !variableFile.isBlank();
+        ClientConfig config = fromVariable ? readVariableFile(variableFile) : read(commandConfig);
+        List<String> fileServers = split(config.values().get("bootstrap.servers"));
+        if (bootstrapServers != null) {
+            List<String> known = Stream.concat(variableServers.stream(), fileServers.stream())
+                    .toList();
+            if (fromVariable && !known.isEmpty() && !known.containsAll(split(String.join(",", bootstrapServers)))) {
+                spec.commandLine()
+                        .getErr()
+                        .println("Warning: " + CONFIG_VARIABLE
+                                + " is not used, because it is for other servers. Pass --command-config to use it.");
+                config = read(null);
+            }
+            return new Resolved(bootstrapServers, "--bootstrap-server", config);
+        }
+        if (!variableServers.isEmpty() && (fromVariable || fileServers.isEmpty())) {
+            return new Resolved(variableServers, SERVER_VARIABLE, config);
+        }
+        String fallback = clusters instanceof ShellConnection shell ? shell.address() : DEFAULT_SERVER;
+        // An empty value in the file is an error, and must not select the fallback.
+        return new Resolved(
+                List.of(config.values()
+                        .getOrDefault("bootstrap.servers", fallback)
+                        .split(",")),
+                "--bootstrap-server",
+                config);
+    }
+
+    private ClientConfig read(Path file) {
+        return ClientConfig.read(file, spec.commandLine().getErr());
+    }
+
+    private ClientConfig readVariableFile(String file) {
+        try {
+            return read(Path.of(file));
+        } catch (InvalidConfig | InvalidPathException | Refused e) {
+            throw new Refused(CONFIG_VARIABLE + ": " + e.getMessage(), e);
+        }
+    }
+
+    private static List<String> split(String servers) {
+        return servers == null || servers.isBlank()
+                ? List.of()
+                : Stream.of(servers.split(",")).map(String::strip).toList();
+    }
+
+    private ClientOptions options(Duration patience, Clusters clusters) {
+        Resolved connection = resolved(clusters);
+        Map<String, String> values = connection.config().values();
         long requestTimeoutMs = Long.parseLong(
                 values.getOrDefault(ClientConfig.REQUEST_TIMEOUT, String.valueOf(REQUEST_TIMEOUT.toMillis())));
         return new ClientOptions(
-                        bootstrapServers != null
-                                ? bootstrapServers
-                                : List.of(values.getOrDefault("bootstrap.servers", defaultServers)
-                                        .split(",")),
+                        connection.servers(),
                         values.getOrDefault("client.id", "kagami-shell"),
                         Duration.ofMillis(Math.max(requestTimeoutMs, patience.toMillis())),
                         Duration.ofMillis(Math.min(CONNECT_TIMEOUT_MS, requestTimeoutMs)),
                         -1,
                         FRAME_BYTES_MAX)
-                .withSecurity(config.security());
+                .withSecurity(connection.config().security());
     }
 }
