@@ -9,6 +9,6 @@ while [ -h "$self" ]; do
     *) self=$(dirname "$self")/$link ;;
   esac
 done
-# Kafka's tool never prompts.
-export KAGAMI_JVM_OPTS="${KAGAMI_JVM_OPTS:-} -Dkagami.interactive=false"
+# Kafka's tool never prompts, and its help lists flags.
+export KAGAMI_JVM_OPTS="${KAGAMI_JVM_OPTS:-} -Dkagami.interactive=false -Dkagami.mirrors.flags=true"
 exec "$(CDPATH= cd -P "$(dirname "$self")" && pwd)/kagami" mirrors "$@"

@@ -35,7 +35,12 @@ final class HelpLayout {
                 .footerHeading("%nExamples:%n");
         usage.sectionMap().put(SECTION_KEY_OPTION_LIST, HelpLayout::actionsAndOptions);
         // The pages of mirrors fit a terminal of 80x24.
-        if (command.getCommand() instanceof MirrorsCommand) {
+        if (command.getCommand() instanceof MirrorsCommand mirrors && mirrors.isFlagForm()) {
+            usage.sectionKeys(List.of(SECTION_KEY_OPTION_LIST))
+                    .sectionMap()
+                    .put(SECTION_KEY_OPTION_LIST, help -> mirrors.flagHelp());
+        } else if (command.getCommand() instanceof MirrorsCommand) {
+            usage.sectionMap().put(SECTION_KEY_COMMAND_LIST, help -> MirrorsCommand.commandsByTask(help.commandSpec()));
             usage.sectionMap().remove(UsageMessageSpec.SECTION_KEY_DESCRIPTION);
             usage.commandListHeading("").footerHeading("Examples:").sectionMap().remove(SECTION_KEY_OPTION_LIST);
         } else if (command.getCommand() instanceof MirrorAction) {

@@ -1,9 +1,6 @@
 package io.kagami.cli;
 
-import io.kagami.cli.admin.AclsCommand;
-import io.kagami.cli.admin.ConfigsCommand;
-import io.kagami.cli.admin.GroupsCommand;
-import io.kagami.cli.admin.TopicsCommand;
+import io.kagami.cli.admin.AdminCommands;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.demo.DemoCommand;
 import io.kagami.cli.demo.DemoFailed;
@@ -20,17 +17,18 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.Transports;
 import io.kagami.protocol.config.InvalidConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.List;
 import java.util.Properties;
+import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
-import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /** The root command, {@code kagami}. Registers the subcommands and maps their failures to exit codes. */
@@ -47,7 +45,7 @@ import picocli.CommandLine.Spec;
             "",
             "Exit codes: 0 success, 1 failure (details on stderr), 2 usage error."
         })
-public final class Shell implements Runnable {
+public final class Shell implements Callable<Integer> {
     public static final int DONE = 0;
     public static final int FAILED = 1;
     public static final int WRONG_USAGE = 2;
@@ -56,15 +54,18 @@ public final class Shell implements Runnable {
     private CommandSpec spec;
 
     @Override
-    public void run() {
-        throw new ParameterException(spec.commandLine(), "Missing command.");
+    public Integer call() {
+        spec.commandLine().usage(spec.commandLine().getErr());
+        return WRONG_USAGE;
     }
 
     /** Entry of bin/kagami for everything but the server itself. */
     public static void main(String[] args) {
+        Transports.setMachineId();
         Screen screen = Screen.ofProcess();
         ExitHint.install();
-        int code = commandLine(screen, Clusters.overNetty(), args).execute(args);
+        int code = commandLine(screen, Clusters.overNetty().withEnvironment(System.getenv()), args)
+                .execute(args);
         screen.out().flush();
         screen.err().flush();
         System.exit(code);
@@ -74,12 +75,9 @@ public final class Shell implements Runnable {
     public static CommandLine commandLine(Screen screen, Clusters clusters, String... arguments) {
         CommandLine line = new CommandLine(new Shell())
                 .addSubcommand(new ServerCommand())
-                .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)))
-                .addSubcommand(new ConfigsCommand(screen, clusters))
-                .addSubcommand(new TopicsCommand(screen, clusters))
-                .addSubcommand(new GroupsCommand(screen, clusters))
-                .addSubcommand(new AclsCommand(screen, clusters))
-                .addSubcommand(new LedgerCommand(screen, clusters))
+                .addSubcommand(MirrorsCommand.commandLine(screen, clusters, List.of(arguments)));
+        AdminCommands.commandLines(screen, clusters, List.of(arguments)).forEach(line::addSubcommand);
+        line.addSubcommand(new LedgerCommand(screen, clusters))
                 .addSubcommand(new CommandLine(new StorageCommand())
                         .addSubcommand(new StorageExportCommand(screen, clusters))
                         .addSubcommand(new StorageScrubCommand(screen, clusters)))
@@ -106,13 +104,15 @@ public final class Shell implements Runnable {
             CommandLine command = wrong.getCommandLine();
             String name = command.getCommandSpec().qualifiedName();
             boolean mayShowSecret = wrong instanceof CommandLine.UnmatchedArgumentException
-                    && Stream.of(args).anyMatch(arg -> arg.matches("(?is).*(password|secret|jaas|passphrase).*=.*"));
+                    && (AdminCommands.managesPasswords(command.getCommandSpec())
+                            || Stream.of(args)
+                                    .anyMatch(arg -> arg.matches("(?is).*(password|secret|jaas|passphrase).*=.*")));
             screen.err()
                     .println(name + ": "
                             + (mayShowSecret
                                     ? "Unknown or unmatched arguments, not shown because they may contain a secret. Quote values that have spaces."
                                     : wrong.getMessage()));
-            MirrorsCommand.suggestion(wrong)
+            MirrorsCommand.suggestion(wrong, List.of(args))
                     .ifPresentOrElse(
                             screen.err()::println,
                             () -> CommandLine.UnmatchedArgumentException.printSuggestions(wrong, screen.err()));

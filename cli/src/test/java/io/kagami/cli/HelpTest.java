@@ -122,4 +122,27 @@ class HelpTest {
         assertThat(help.lines()).hasSizeLessThan(24).allMatch(line -> line.length() <= 80);
         assertThat(command.subcommands().keySet()).allMatch(name -> help.contains("  " + name + " "));
     }
+
+    @Test
+    void withoutArgumentsTheHelpIsAUsageError() {
+        ShellRun shell = new ShellRun();
+        assertThat(shell.run()).isEqualTo(Shell.WRONG_USAGE);
+        assertThat(shell.err()).contains("Commands:", "mirrors", "users");
+    }
+
+    @Test
+    void mirrorCommandsAreGroupedByTask() {
+        assertThat(help("kagami mirrors"))
+                .containsSubsequence("Set up", "create", "Watch", "describe", "Switch", "drain", "Return", "push");
+    }
+
+    @Test
+    void theHelpOfTheFlagFormNamesEveryFlag() {
+        String help = help("kagami mirrors --list");
+        assertThat(help.lines()).allMatch(line -> line.length() <= 80);
+        assertThat(root().getSubcommands().get("mirrors").getCommandSpec().options())
+                .filteredOn(option -> option.hidden())
+                .isNotEmpty()
+                .allSatisfy(option -> assertThat(help).contains(" " + option.longestName() + " "));
+    }
 }

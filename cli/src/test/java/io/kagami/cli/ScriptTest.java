@@ -123,6 +123,9 @@ class ScriptTest {
         Ran ran = run(own(), home.resolve("bin/kafka-cluster-mirrors.sh"), "--create");
         assertThat(ran.code()).isEqualTo(2);
         assertThat(ran.err()).startsWith("kagami mirrors: --mirror is missing");
+        assertThat(run(own(), home.resolve("bin/kafka-cluster-mirrors.sh"), "--help")
+                        .out())
+                .contains("--stop --drain", "--mirror-config FILE");
     }
 
     @Test

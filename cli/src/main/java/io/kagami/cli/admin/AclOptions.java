@@ -55,7 +55,7 @@ final class AclOptions {
     @Option(
             names = "--resource-pattern-type",
             paramLabel = "TYPE",
-            description = "literal (default) or prefixed. Without it, --list shows all ACLs that cover the resource.")
+            description = "literal (default) or prefixed. Without it, list shows all ACLs that cover the resource.")
     private String patternType;
 
     @Option(
@@ -82,7 +82,7 @@ final class AclOptions {
     @Option(
             names = "--principal",
             paramLabel = "PRINCIPAL",
-            description = "With --list: only the ACLs of this principal.")
+            description = "With list: only the ACLs of this principal.")
     private List<String> principals = new ArrayList<>();
 
     @Option(
@@ -102,7 +102,7 @@ final class AclOptions {
     List<Acl> acls() {
         if (resources().isEmpty() || grantees().isEmpty() || operations.isEmpty() || !principals.isEmpty()) {
             throw usage(
-                    "--add and --remove need a resource (--mirror, --topic, --group, --transactional-id or --cluster), --allow-principal or --deny-principal, and --operation.");
+                    "Adding and removing need a resource (--mirror, --topic, --group, --transactional-id or --cluster), --allow-principal or --deny-principal, and --operation.");
         }
         Set<Acl> acls = new TreeSet<>();
         for (Resource resource : resources()) {

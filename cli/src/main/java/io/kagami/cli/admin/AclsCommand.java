@@ -2,7 +2,6 @@ package io.kagami.cli.admin;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
@@ -11,76 +10,122 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.acl.Acl;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kagami acls}: the options of kafka-acls, and mirrors as a resource type. */
-@Command(
-        name = "acls",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        abbreviateSynopsis = true,
-        description = "List, add and remove ACLs, including those for mirrors.",
-        footer = {
-            "  kagami acls --list",
-            "  kagami acls --add --mirror prod --allow-principal User:ops --operation Alter"
-        })
-public final class AclsCommand implements Callable<Integer> {
-    @Option(names = "--list", description = "List the ACLs, or those that match the options.")
-    private boolean list;
+abstract class AclsCommand extends AdminCommand {
+    enum Action {
+        LIST,
+        ADD,
+        REMOVE
+    }
 
-    @Option(names = "--add", description = "Add an ACL for each combination of the options.")
-    private boolean add;
+    @Command(
+            name = "acls",
+            description = "List, add and remove ACLs, including those for mirrors.",
+            customSynopsis = "kagami acls COMMAND [OPTIONS]",
+            footer = {
+                "  kagami acls list",
+                "  kagami acls add --mirror prod --allow-principal User:ops --operation Alter"
+            })
+    static final class Flags extends AclsCommand {
+        @Option(names = "--list", description = "The flag form of list.")
+        private boolean list;
 
-    @Option(names = "--remove", description = "Remove the ACLs that --add would add.")
-    private boolean remove;
+        @Option(names = "--add", description = "The flag form of add.")
+        private boolean add;
+
+        @Option(names = "--remove", description = "The flag form of remove.")
+        private boolean remove;
+
+        Flags(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        Action action() {
+            require(
+                    Stream.of(list, add, remove).filter(chosen -> chosen).count() == 1,
+                    "Specify exactly one of list, add and remove.");
+            return list ? Action.LIST : add ? Action.ADD : Action.REMOVE;
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = "List the ACLs, or those that match the options.",
+            footer = "  kagami acls list --topic orders")
+    static final class Listing extends AclsCommand {
+        Listing(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        Action action() {
+            return Action.LIST;
+        }
+    }
+
+    @Command(
+            name = "add",
+            description = "Add an ACL for each combination of the options.",
+            footer = "  kagami acls add --topic orders --allow-principal User:app --operation Read")
+    static final class Add extends AclsCommand {
+        Add(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        Action action() {
+            return Action.ADD;
+        }
+    }
+
+    @Command(
+            name = "remove",
+            description = "Remove the ACLs that add would add.",
+            footer = "  kagami acls remove --topic orders --allow-principal User:app --operation Read")
+    static final class Remove extends AclsCommand {
+        Remove(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        Action action() {
+            return Action.REMOVE;
+        }
+    }
 
     @Mixin
     private AclOptions options;
 
-    @Option(names = "--json", description = "Print JSON.")
-    private boolean json;
-
-    @Mixin
-    private ConnectionOptions connection;
-
-    @Spec
-    private CommandSpec spec;
-
-    private final Screen screen;
-    private final Clusters clusters;
-
-    public AclsCommand(Screen screen, Clusters clusters) {
-        this.screen = screen;
-        this.clusters = clusters;
+    AclsCommand(Screen screen, Clusters clusters) {
+        super(screen, clusters);
     }
 
+    abstract Action action();
+
     @Override
-    public Integer call() {
-        if (Stream.of(list, add, remove).filter(chosen -> chosen).count() != 1) {
-            throw new ParameterException(spec.commandLine(), "Specify exactly one of --list, --add and --remove.");
-        }
+    final int run() {
+        Action action = action();
         Predicate<Acl> filter = options.filter();
-        List<Acl> named = list ? List.of() : options.acls();
+        List<Acl> named = action == Action.LIST ? List.of() : options.acls();
         try (Wire wire = connection.connect(clusters)) {
             Acls acls = new Acls(wire);
-            if (list) {
+            if (action == Action.LIST) {
                 print("", acls.list().stream().filter(filter).toList());
-            } else if (add) {
+            } else if (action == Action.ADD) {
                 acls.create(named);
                 print("Added:", named);
             } else {
                 List<Acl> removed = acls.delete(named);
                 if (removed.isEmpty()) {
-                    throw new Refused(
-                            "No ACL was removed, because none has exactly these values. See kagami acls --list.");
+                    throw new Refused("No ACL was removed, because none has exactly these values. See: "
+                            + connection.suggest("acls list"));
                 }
                 print("Removed:", removed);
             }

@@ -2,7 +2,6 @@ package io.kagami.cli.admin;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.file.MirrorFile;
 import io.kagami.cli.file.StoreUpload;
 import io.kagami.cli.mirrors.report.SourceReport;
@@ -28,29 +27,75 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kagami configs}: shows and changes settings of topics, brokers and mirrors while they run, with the options of Kafka's own tool. */
-@Command(
-        name = "configs",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        description =
-                "Describe or alter the configs of a topic, broker or mirror. Changes take effect without a restart.",
-        customSynopsis = "kagami configs ACTION [OPTIONS]",
-        footer = {
-            "  kagami configs --describe --topic orders --all",
-            "  kagami configs --alter --topic orders --add-config retention.ms=604800000",
-            "  kagami configs --describe --entity-type cluster-mirrors --entity-name prod"
-        })
-public final class ConfigsCommand implements Callable<Integer> {
+abstract class ConfigsCommand extends AdminCommand {
+    @Command(
+            name = "configs",
+            description =
+                    "Describe or alter the configs of a topic, broker or mirror. Changes take effect without a restart.",
+            customSynopsis = "kagami configs (COMMAND | ACTION) [OPTIONS]",
+            footer = {
+                "  kagami configs describe --topic orders --all",
+                "  kagami configs alter --topic orders --add-config retention.ms=604800000",
+                "  kagami configs describe --entity-type cluster-mirrors --entity-name prod"
+            })
+    static final class Flags extends ConfigsCommand {
+        @ArgGroup(heading = "%nActions:%n")
+        private Action action = new Action();
+
+        Flags(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        boolean altering() {
+            require(action.describe || action.alter, "Missing command: describe or alter.");
+            return action.alter;
+        }
+    }
+
+    private static final class Action {
+        @Option(names = "--describe", description = "The flag form of describe.")
+        boolean describe;
+
+        @Option(names = "--alter", description = "The flag form of alter.")
+        boolean alter;
+    }
+
+    @Command(
+            name = "describe",
+            description = "Show the configs that are set dynamically.",
+            footer = "  kagami configs describe --topic orders --all")
+    static final class Describe extends ConfigsCommand {
+        Describe(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        boolean altering() {
+            return false;
+        }
+    }
+
+    @Command(
+            name = "alter",
+            description = "Set or delete configs.",
+            footer = "  kagami configs alter --topic orders --add-config retention.ms=604800000")
+    static final class Alter extends ConfigsCommand {
+        Alter(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        boolean altering() {
+            return true;
+        }
+    }
 
     /** What has settings; the names are those of Kafka's tool. */
     private enum Entity {
@@ -74,17 +119,6 @@ public final class ConfigsCommand implements Callable<Integer> {
         }
     }
 
-    @ArgGroup(multiplicity = "1", heading = "%nActions:%n")
-    private Action action;
-
-    private static final class Action {
-        @Option(names = "--describe", description = "Show the configs that are set dynamically.")
-        boolean describe;
-
-        @Option(names = "--alter", description = "Set or delete configs.")
-        boolean alter;
-    }
-
     @Option(names = "--entity-type", paramLabel = "TYPE", description = "One of: ${COMPLETION-CANDIDATES}.")
     private Entity entity;
 
@@ -100,71 +134,59 @@ public final class ConfigsCommand implements Callable<Integer> {
     @Option(
             names = "--add-config",
             paramLabel = "KEY=VALUE,...",
-            description = "With --alter: configs to set. Put a value that contains commas in brackets: k=[a,b].")
+            description = "With alter: configs to set. Put a value that contains commas in brackets: k=[a,b].")
     private String add;
 
     @Option(
             names = "--add-config-file",
             paramLabel = "FILE",
-            description = "With --alter: a properties file of configs to set.")
+            description = "With alter: a properties file of configs to set.")
     private Path addFile;
 
-    @Option(names = "--broker-paths", description = "With --alter of a mirror: " + StoreUpload.OPTION_HELP)
+    @Option(names = "--broker-paths", description = "With alter of a mirror: " + StoreUpload.OPTION_HELP)
     private boolean brokerPaths;
 
     @Option(
             names = "--delete-config",
             paramLabel = "KEY",
             split = ",",
-            description = "With --alter: configs to reset to their defaults.")
+            description = "With alter: configs to reset to their defaults.")
     private List<String> delete = new ArrayList<>();
 
-    @Option(names = "--all", description = "With --describe: include static and default configs.")
+    @Option(names = "--all", description = "With describe: include static and default configs.")
     private boolean all;
-
-    @Option(names = "--json", description = "Print JSON.")
-    private boolean json;
-
-    @Mixin
-    private ConnectionOptions connection;
-
-    @Spec
-    private CommandSpec spec;
-
-    private final Screen screen;
-    private final Clusters clusters;
 
     /** Null unless the entity is a mirror. */
     private MirrorFile mirrorFile;
 
-    public ConfigsCommand(Screen screen, Clusters clusters) {
-        this.screen = screen;
-        this.clusters = clusters;
+    ConfigsCommand(Screen screen, Clusters clusters) {
+        super(screen, clusters);
     }
 
+    abstract boolean altering();
+
     @Override
-    public Integer call() {
+    final int run() {
+        boolean altering = altering();
         if (topic != null) {
             require(entity == null && name == null, "--topic replaces --entity-type and --entity-name");
             entity = Entity.TOPICS;
             name = topic;
         }
         require(entity != null, "--entity-type is missing: topics, brokers or cluster-mirrors");
-        require(
-                !brokerPaths || (action.alter && entity == Entity.MIRRORS),
-                "--broker-paths requires --alter of a mirror");
+        require(!brokerPaths || (altering && entity == Entity.MIRRORS), "--broker-paths requires alter of a mirror");
         require(name != null || ofAll, "--entity-name is missing: specify the " + entity.one);
         require(name == null || !ofAll, "--entity-name and --entity-default cannot be used together");
         require(!ofAll || entity == Entity.BROKERS, "--entity-default requires --entity-type brokers");
         boolean changes = add != null || addFile != null || !delete.isEmpty();
-        require(!action.alter || changes, "--alter requires --add-config, --add-config-file or --delete-config");
-        require(action.alter || !changes, "--add-config, --add-config-file and --delete-config require --alter");
-        require(action.describe || !all, "--all requires --describe");
+        require(!altering || changes, "alter requires --add-config, --add-config-file or --delete-config");
+        require(altering || !changes, "--add-config, --add-config-file and --delete-config require alter");
+        require(!altering || !all, "--all requires describe");
         Map<String, String> pairs = pairs(add == null ? "" : add);
         mirrorFile = entity == Entity.MIRRORS ? MirrorFile.read(addFile, pairs, brokerPaths, screen) : null;
         Map<String, String> wanted = mirrorFile != null ? mirrorFile.configs() : fileWith(pairs);
         try (Wire wire = connection.connect(clusters)) {
-            return action.describe ? describe(wire) : alter(wire, wanted);
+            return altering ? alter(wire, wanted) : describe(wire);
         }
     }
 
@@ -184,12 +206,6 @@ public final class ConfigsCommand implements Callable<Integer> {
             mirrorFile.check(errorCode, errorMessage);
         }
         wire.check(errorCode, errorMessage, "Cannot alter " + named());
-    }
-
-    private void require(boolean condition, String otherwise) {
-        if (!condition) {
-            throw new ParameterException(spec.commandLine(), otherwise);
-        }
     }
 
     private Map<String, String> pairs(String text) {

@@ -2,7 +2,6 @@ package io.kagami.cli.admin;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -20,37 +19,72 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.ParameterException;
-import picocli.CommandLine.Spec;
 
 /** {@code kagami groups}: consumer groups, what they have committed and how far that is from the end. */
-@Command(
-        name = "groups",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        description = "List consumer groups, or show their committed offsets and lag. Works with any Kafka cluster.",
-        customSynopsis = "kagami groups [ACTION] [OPTIONS]",
-        footer = {"  kagami groups --list --bootstrap-server kafka1:9092", "  kagami groups --describe --group billing"
-        })
-public final class GroupsCommand implements Callable<Integer> {
-    @ArgGroup(heading = "%nActions:%n")
-    private Action action = new Action();
+abstract class GroupsCommand extends AdminCommand {
+    @Command(
+            name = "groups",
+            description =
+                    "List consumer groups, or show their committed offsets and lag. Works with any Kafka cluster.",
+            customSynopsis = "kagami groups [COMMAND | ACTION] [OPTIONS]",
+            footer = {"  kagami groups list --bootstrap-server kafka1:9092", "  kagami groups describe --group billing"
+            })
+    static final class Flags extends GroupsCommand {
+        @ArgGroup(heading = "%nActions:%n")
+        private Action action = new Action();
+
+        Flags(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        boolean describing() {
+            return action.describe && !action.list;
+        }
+    }
 
     private static final class Action {
-        @Option(names = "--list", description = "List consumer groups (default).")
+        @Option(names = "--list", description = "The flag form of list (default).")
         boolean list;
 
-        @Option(names = "--describe", description = "Show the committed offset and lag per partition.")
+        @Option(names = "--describe", description = "The flag form of describe.")
         boolean describe;
+    }
+
+    @Command(
+            name = "list",
+            description = "List consumer groups.",
+            footer = "  kagami groups list --bootstrap-server kafka1:9092")
+    static final class Listing extends GroupsCommand {
+        Listing(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        boolean describing() {
+            return false;
+        }
+    }
+
+    @Command(
+            name = "describe",
+            description = "Show the committed offset and lag per partition.",
+            footer = "  kagami groups describe --group billing")
+    static final class Describe extends GroupsCommand {
+        Describe(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        boolean describing() {
+            return true;
+        }
     }
 
     @Option(
@@ -62,22 +96,11 @@ public final class GroupsCommand implements Callable<Integer> {
     @Option(names = "--all-groups", description = "All groups (default).")
     private boolean allGroups;
 
-    @Option(names = "--json", description = "Print JSON.")
-    private boolean json;
-
-    @Mixin
-    private ConnectionOptions connection;
-
-    @Spec
-    private CommandSpec spec;
-
-    private final Screen screen;
-    private final Clusters clusters;
-
-    public GroupsCommand(Screen screen, Clusters clusters) {
-        this.screen = screen;
-        this.clusters = clusters;
+    GroupsCommand(Screen screen, Clusters clusters) {
+        super(screen, clusters);
     }
+
+    abstract boolean describing();
 
     private record Row(Described group, TopicPartition partition, long committed, long end) {
         /** -1 when the end is unknown, or lies before the commit. */
@@ -87,10 +110,8 @@ public final class GroupsCommand implements Callable<Integer> {
     }
 
     @Override
-    public Integer call() {
-        if (allGroups && !names.isEmpty()) {
-            throw new ParameterException(spec.commandLine(), "Use either --all-groups or --group, not both.");
-        }
+    final int run() {
+        require(!allGroups || names.isEmpty(), "Use either --all-groups or --group, not both.");
         try (Wire wire = connection.connect(clusters)) {
             Groups groups = new Groups(wire);
             List<Listed> existing = groups.list();
@@ -104,7 +125,7 @@ public final class GroupsCommand implements Callable<Integer> {
                     .toList();
             // "there is no such group" says it all when nothing else was asked for
             if (json || missing.isEmpty() || !listed.isEmpty()) {
-                if (action.describe && !action.list) {
+                if (describing()) {
                     describe(wire, groups, listed);
                 } else {
                     list(listed);

@@ -2,7 +2,6 @@ package io.kagami.cli.admin;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -22,32 +21,69 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.Callable;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** {@code kagami topics}: what topics a cluster has, where their partitions begin and end, and which mirror writes them. */
-@Command(
-        name = "topics",
-        mixinStandardHelpOptions = true,
-        sortOptions = false,
-        description = "List topics, or describe their partitions. Works with any Kafka cluster.",
-        customSynopsis = "kagami topics [ACTION] [OPTIONS]",
-        footer = {"  kagami topics --list --bootstrap-server kafka1:9092", "  kagami topics --describe --topic orders"})
-public final class TopicsCommand implements Callable<Integer> {
-    @ArgGroup(heading = "%nActions:%n")
-    private Action action = new Action();
+abstract class TopicsCommand extends AdminCommand {
+    @Command(
+            name = "topics",
+            description = "List or describe topics, and elect leaders. Works with any Kafka cluster.",
+            customSynopsis = "kagami topics [COMMAND | ACTION] [OPTIONS]",
+            footer = {"  kagami topics list --bootstrap-server kafka1:9092", "  kagami topics describe --topic orders"})
+    static final class Flags extends TopicsCommand {
+        @ArgGroup(heading = "%nActions:%n")
+        private Action action = new Action();
+
+        Flags(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        boolean describing() {
+            return action.describe && !action.list;
+        }
+    }
 
     private static final class Action {
-        @Option(names = "--list", description = "List topics (default).")
+        @Option(names = "--list", description = "The flag form of list (default).")
         boolean list;
 
-        @Option(names = "--describe", description = "Show the leader, offsets, size and mirror state per partition.")
+        @Option(names = "--describe", description = "The flag form of describe.")
         boolean describe;
+    }
+
+    @Command(
+            name = "list",
+            description = "List topics.",
+            footer = "  kagami topics list --bootstrap-server kafka1:9092")
+    static final class Listing extends TopicsCommand {
+        Listing(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        boolean describing() {
+            return false;
+        }
+    }
+
+    @Command(
+            name = "describe",
+            description = "Show the leader, offsets, size and mirror state per partition.",
+            footer = "  kagami topics describe --topic orders")
+    static final class Describe extends TopicsCommand {
+        Describe(Screen screen, Clusters clusters) {
+            super(screen, clusters);
+        }
+
+        @Override
+        boolean describing() {
+            return true;
+        }
     }
 
     @Option(
@@ -57,26 +93,18 @@ public final class TopicsCommand implements Callable<Integer> {
             description = "Topic names, comma-separated (default: all).")
     private List<String> names = List.of();
 
-    @Option(names = "--json", description = "Print JSON.")
-    private boolean json;
-
-    @Mixin
-    private ConnectionOptions connection;
-
-    private final Screen screen;
-    private final Clusters clusters;
-
-    public TopicsCommand(Screen screen, Clusters clusters) {
-        this.screen = screen;
-        this.clusters = clusters;
+    TopicsCommand(Screen screen, Clusters clusters) {
+        super(screen, clusters);
     }
+
+    abstract boolean describing();
 
     /** Everything the command knows of one partition; -1 and -1L are unknown. */
     private record Row(
             Topic topic, PartitionInfo partition, long start, long end, long bytes, String mirror, String state) {}
 
     @Override
-    public Integer call() {
+    final int run() {
         try (Wire wire = connection.connect(clusters)) {
             ClusterMetadata metadata = wire.metadata(names.isEmpty() ? null : names);
             for (Topic topic : metadata.topics().values()) {
@@ -142,18 +170,31 @@ public final class TopicsCommand implements Callable<Integer> {
             screen.out().println(Json.write(describing() ? partitionsJson(rows) : topicsJson(rows)));
         } else if (rows.isEmpty()) {
             screen.err().println("No topics.");
+        } else if (describing() && screen.live()) {
+            describeInTerminal(rows);
         } else {
             (describing() ? partitions(rows) : topics(rows)).lines().forEach(screen.out()::println);
         }
     }
 
-    private boolean describing() {
-        return action.describe && !action.list;
+    /** An internal partition is shown only if its topic was named or it has no leader. */
+    private void describeInTerminal(List<Row> rows) {
+        List<Row> shown = rows.stream()
+                .filter(row -> !names.isEmpty() || !row.topic.internal() || row.partition.leader() < 0)
+                .toList();
+        partitions(shown).lines().forEach(screen.out()::println);
+        if (shown.size() < rows.size()) {
+            screen.err()
+                    .println("Not shown: " + Numbers.of(rows.size() - shown.size(), "partition")
+                            + " of internal topics. Name a topic with --topic.");
+        }
     }
 
-    private static Table partitions(List<Row> rows) {
+    private Table partitions(List<Row> rows) {
+        // The shorter headings keep a row within 80 columns.
+        String suffix = screen.live() ? "" : "-OFFSET";
         Table table =
-                new Table("TOPIC", "PARTITION", "LEADER", "START-OFFSET", "END-OFFSET", "BYTES", "MIRROR", "STATE");
+                new Table("TOPIC", "PARTITION", "LEADER", "START" + suffix, "END" + suffix, "BYTES", "MIRROR", "STATE");
         for (Row row : rows) {
             table.row(
                     row.topic.name(),
@@ -161,7 +202,7 @@ public final class TopicsCommand implements Callable<Integer> {
                     row.partition.leader() < 0 ? "none" : row.partition.leader(),
                     Numbers.plain(row.start),
                     Numbers.plain(row.end),
-                    Numbers.plain(row.bytes),
+                    screen.live() ? Numbers.bytes(row.bytes) : Numbers.plain(row.bytes),
                     orDash(row.mirror),
                     orDash(row.state));
         }

@@ -1,2 +1,2 @@
-/** The commands for topics, groups, configs and ACLs. */
+/** The commands for topics, groups, configs, ACLs and SCRAM users. */
 package io.kagami.cli.admin;

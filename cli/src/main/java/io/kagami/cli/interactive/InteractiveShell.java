@@ -43,7 +43,7 @@ final class InteractiveShell {
         NameCache names = new NameCache(this::names, COMPLETION_WAIT);
         Completions completions = new Completions(root, commands, names::get, System.getenv("HOME"));
         try (Prompt prompt = new Prompt(history(commands), completions, interpreter::cancel)) {
-            interpreter.promptWith(prompt::ask);
+            interpreter.promptWith(prompt);
             interpreter.run(this::greet);
             for (List<Words> lines = prompt.read();
                     lines != null;

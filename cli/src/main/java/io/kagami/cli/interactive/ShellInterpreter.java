@@ -44,8 +44,13 @@ public final class ShellInterpreter {
             "--remove",
             "--yes");
 
-    /** The subcommands of {@code mirrors} that change the cluster. */
-    private static final Set<String> MIRROR_CHANGES = Set.of(
+    /** The subcommands that change the cluster. */
+    private static final Set<String> CHANGING_SUBCOMMANDS = Set.of(
+            "alter",
+            "add",
+            "remove",
+            "elect",
+            "forward",
             "create",
             "apply",
             "start",
@@ -175,8 +180,9 @@ public final class ShellInterpreter {
         String text = abandoned
                 ? "The command has not stopped yet. Its output is discarded, and it ends with the shell at the latest."
                 : "Cancelled.";
-        String action = arguments.size() > 1 && arguments.get(0).equals("mirrors") ? arguments.get(1) : "";
-        boolean changes = MIRROR_CHANGES.contains(action) || arguments.stream().anyMatch(CHANGES::contains);
+        String action = arguments.size() > 1 ? arguments.get(1) : "";
+        boolean changes =
+                CHANGING_SUBCOMMANDS.contains(action) || arguments.stream().anyMatch(CHANGES::contains);
         if (arguments.contains("--dry-run") || !changes) {
             return text;
         }

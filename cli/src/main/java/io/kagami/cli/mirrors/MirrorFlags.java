@@ -1,8 +1,11 @@
 package io.kagami.cli.mirrors;
 
 import io.kagami.cli.mirrors.action.MirrorAction;
+import io.kagami.cli.view.TextFit;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -20,6 +23,8 @@ import picocli.CommandLine.ParameterException;
  */
 record MirrorFlags(CommandLine line, Function<String, CommandLine> subcommands) {
     private static final String DRAIN = "--stop --drain";
+    private static final int COLUMNS = 80;
+    private static final int LABEL_COLUMNS = 32;
     private static final List<String> ACTIONS = words(
             "--create --start --pause --resume --stop --recover --delete --list --describe --receipt --plan --verify --check --operations --wait");
     private static final List<String> SWITCHES = words(
@@ -79,6 +84,37 @@ record MirrorFlags(CommandLine line, Function<String, CommandLine> subcommands) 
         } catch (ParameterException e) {
             throw new ParameterException(line, e.getMessage(), e);
         }
+    }
+
+    /** The help page of the flag form. Its descriptions are those of the subcommands. */
+    String help() {
+        StringBuilder text =
+                new StringBuilder("Usage: kafka-cluster-mirrors.sh ACTION [--mirror NAME] [OPTIONS]\n\nActions:\n");
+        Map<String, CommandSpec> actions = new LinkedHashMap<>();
+        Stream.concat(ACTIONS.stream(), Stream.of(DRAIN))
+                .forEach(flag -> actions.put(flag, subcommand(flag).getCommandSpec()));
+        actions.forEach((flag, action) -> text.append(helpRow(
+                flag.equals("--wait") ? "--wait ID" : flag,
+                action.usageMessage().description()[0])));
+        text.append("\nOptions:\n")
+                .append(helpRow("--mirror NAME", "The mirror. Optional with --list and --describe."));
+        for (String name : Stream.concat(VALUED.stream(), SWITCHES.stream()).toList()) {
+            List<String> flags = actions.keySet().stream()
+                    .filter(flag -> actions.get(flag).findOption(name) != null)
+                    .toList();
+            OptionSpec option = actions.get(flags.get(0)).findOption(name);
+            text.append(helpRow(
+                    SWITCHES.contains(name) ? name : name + " " + option.paramLabel(),
+                    String.join(" ", option.description())
+                            + (flags.size() == actions.size() ? "" : " With " + String.join(", ", flags) + ".")));
+        }
+        return text + "\nThe flag form never prompts. 'kagami mirrors --help' lists further commands.\n";
+    }
+
+    private static String helpRow(String label, String description) {
+        List<String> lines = TextFit.wrap(description, COLUMNS - LABEL_COLUMNS, Integer.MAX_VALUE, false);
+        return "  " + label + " ".repeat(Math.max(1, LABEL_COLUMNS - 2 - label.length()))
+                + String.join("\n" + " ".repeat(LABEL_COLUMNS), lines) + "\n";
     }
 
     private String actionFlag() {

@@ -46,7 +46,17 @@ import picocli.CommandLine.UnmatchedArgumentException;
         customSynopsis = "kagami mirrors COMMAND [NAME] [OPTIONS]",
         footer = "  kagami mirrors create prod --source kafka1:9092")
 public final class MirrorsCommand implements Callable<Integer> {
-    /** In the order of the help page. */
+    /** The subcommands by task, in the order of the help page. A heading has at most six characters, so that each subcommand fits a line. */
+    private static final List<Map.Entry<String, List<String>>> TASKS = List.of(
+            Map.entry("Set up", List.of("plan", "create", "apply", "start")),
+            Map.entry("Watch", List.of("list", "describe", "check", "verify")),
+            Map.entry("Switch", List.of("forward", "drain", "failover", "receipt")),
+            Map.entry("Return", List.of("restore", "push", "handover")),
+            Map.entry("Manage", List.of("pause", "resume", "recover", "operations", "wait", "delete")));
+
+    /** The words that other tools use for a subcommand. */
+    private static final Map<String, String> SYNONYMS = Map.of("stop", "failover", "status", "describe");
+
     private static final Map<String, BiFunction<Screen, Clusters, MirrorAction>> ACTIONS = new LinkedHashMap<>();
 
     static {
@@ -78,10 +88,12 @@ public final class MirrorsCommand implements Callable<Integer> {
 
     private final Screen screen;
     private final Clusters clusters;
+    private final boolean flagForm;
 
-    private MirrorsCommand(Screen screen, Clusters clusters) {
+    private MirrorsCommand(Screen screen, Clusters clusters, boolean flagForm) {
         this.screen = screen;
         this.clusters = clusters;
+        this.flagForm = flagForm;
     }
 
     /**
@@ -90,7 +102,10 @@ public final class MirrorsCommand implements Callable<Integer> {
      * @param arguments of {@code kagami}; empty for all subcommands
      */
     public static CommandLine commandLine(Screen screen, Clusters clusters, List<String> arguments) {
-        MirrorsCommand mirrors = new MirrorsCommand(screen, clusters);
+        // kafka-cluster-mirrors.sh sets the property.
+        boolean flagForm =
+                Boolean.getBoolean("kagami.mirrors.flags") || arguments.stream().anyMatch(MirrorFlags::isAction);
+        MirrorsCommand mirrors = new MirrorsCommand(screen, clusters, flagForm);
         CommandLine line = new CommandLine(mirrors).setAllowSubcommandsAsOptionParameters(true);
         MirrorFlags.declare(line.getCommandSpec());
         reachable(arguments).forEach(name -> line.addSubcommand(mirrors.action(name)));
@@ -115,14 +130,45 @@ public final class MirrorsCommand implements Callable<Integer> {
         return new CommandLine(ACTIONS.get(name).apply(screen, clusters));
     }
 
-    /** The subcommand that an unknown argument such as {@code --failover} or {@code stop} stands for. */
-    public static Optional<String> suggestion(ParameterException error) {
+    /** Whether the help page should describe the flag form. */
+    public boolean isFlagForm() {
+        return flagForm;
+    }
+
+    public String flagHelp() {
+        return new MirrorFlags(spec.commandLine(), this::action).help();
+    }
+
+    /** One line for each subcommand, with its task in the first column. */
+    public static String commandsByTask(CommandSpec mirrors) {
+        StringBuilder text = new StringBuilder();
+        for (Map.Entry<String, List<String>> task : TASKS) {
+            String heading = task.getKey();
+            for (String name : task.getValue()) {
+                CommandLine subcommand = mirrors.subcommands().get(name);
+                if (subcommand != null) {
+                    String summary = subcommand.getCommandSpec().usageMessage().description()[0];
+                    text.append("%-8s%-11s%s%n".formatted(heading, name, summary.replaceFirst("\\.$", "")));
+                    heading = "";
+                }
+            }
+        }
+        return text.toString();
+    }
+
+    /** What an unknown argument such as {@code --failover}, {@code stop} or {@code --all} stands for. */
+    public static Optional<String> suggestion(ParameterException error, List<String> arguments) {
+        if (arguments.contains("--all")
+                && error.getCommandLine().getCommandSpec().findOption("--topics") != null) {
+            return Optional.of("Did you mean: --topics all");
+        }
         if (!(error instanceof UnmatchedArgumentException unknown)
                 || !(error.getCommandLine().getCommand() instanceof MirrorsCommand mirrors)) {
             return Optional.empty();
         }
         return unknown.getUnmatched().stream()
-                .map(word -> word.equals("stop") ? "failover" : word.replaceFirst("^--", ""))
+                .map(word -> word.replaceFirst("^--", ""))
+                .map(word -> SYNONYMS.getOrDefault(word, word))
                 .filter(ACTIONS::containsKey)
                 .findFirst()
                 .map(name -> "Did you mean: "

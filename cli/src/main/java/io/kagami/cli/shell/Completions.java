@@ -55,9 +55,10 @@ public final class Completions {
         }
         CommandSpec command = root;
         for (String word : before.subList(help ? 1 : 0, before.size())) {
-            if (command.subcommands().containsKey(word)) {
-                command = command.subcommands().get(word).getCommandSpec();
+            if (!command.subcommands().containsKey(word)) {
+                break;
             }
+            command = command.subcommands().get(word).getCommandSpec();
         }
         boolean afterCommand = before.get(before.size() - 1).equals(command.name());
         if (help || (afterCommand && !command.subcommands().isEmpty() && !prefix.startsWith("-"))) {

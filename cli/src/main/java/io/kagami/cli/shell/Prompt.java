@@ -1,5 +1,6 @@
 package io.kagami.cli.shell;
 
+import io.kagami.cli.view.Keyboard;
 import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import org.jline.reader.LineReader;
 import org.jline.reader.LineReaderBuilder;
 import org.jline.reader.ParsedLine;
 import org.jline.reader.UserInterruptException;
+import org.jline.reader.impl.LineReaderImpl;
 import org.jline.reader.impl.history.DefaultHistory;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.TerminalBuilder;
@@ -22,7 +24,7 @@ import org.jline.terminal.impl.DumbTerminal;
 import org.jline.utils.Signals;
 
 /** Reads commands from the terminal, with line editing, history and completion. */
-public final class Prompt implements AutoCloseable {
+public final class Prompt implements Keyboard, AutoCloseable {
     /** Held in a field because an unreferenced logger loses its level. */
     private static final Logger JLINE_LOG = Logger.getLogger("org.jline");
 
@@ -90,14 +92,25 @@ public final class Prompt implements AutoCloseable {
     }
 
     /** Reads a reply, without history or completion. Returns null after Ctrl-C or Ctrl-D. */
-    public String ask(String question) {
+    @Override
+    public String readLine(String question) {
+        return ask(question, null);
+    }
+
+    @Override
+    public String readPassword(String question) {
+        return ask(question, LineReaderImpl.NULL_MASK);
+    }
+
+    private String ask(String question, Character mask) {
         try {
             return LineReaderBuilder.builder()
                     .terminal(terminal)
                     .parser(new WordParser())
                     .option(LineReader.Option.DISABLE_EVENT_EXPANSION, true)
                     .build()
-                    .readLine(question);
+                    // JLine expands % in a prompt.
+                    .readLine(question.replace("%", "%%"), mask);
         } catch (UserInterruptException | EndOfFileException e) {
             Thread.interrupted();
             return null;

@@ -3,6 +3,7 @@ package io.kagami.cli.shell;
 import java.util.List;
 import java.util.Set;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** Recognizes lines that may contain a secret. It prefers a false alarm to a stored secret. */
 final class SecretFilter {
@@ -29,6 +30,10 @@ final class SecretFilter {
 
     private static final Pattern NAME = Pattern.compile("[\\w./~*][\\w./~*,:-]*");
 
+    private static final Set<String> CONNECTION_OPTIONS = Set.of("--bootstrap-server", "--command-config");
+    private static final Pattern USERS_OPTION =
+            Pattern.compile("--(json|yes|help)|--(bootstrap-server|command-config)(=.*)?");
+
     private SecretFilter() {}
 
     /** Examines the words after quote removal, so quotes inside a key do not hide it. */
@@ -43,6 +48,20 @@ final class SecretFilter {
                 return true;
             }
         }
-        return SENSITIVE.matcher(line.comment()).find();
+        return SENSITIVE.matcher(line.comment()).find() || hasStrayUsersArgument(line.command());
+    }
+
+    /** The command {@code users} takes a subcommand and a name. Any further word may be a password. */
+    private static boolean hasStrayUsersArgument(List<Words.Word> command) {
+        if (command.isEmpty() || !command.get(0).text().equals("users")) {
+            return false;
+        }
+        return IntStream.range(1, command.size())
+                        .filter(i ->
+                                !USERS_OPTION.matcher(command.get(i).text()).matches())
+                        .filter(i ->
+                                !CONNECTION_OPTIONS.contains(command.get(i - 1).text()))
+                        .count()
+                > 2;
     }
 }

@@ -23,7 +23,7 @@ class CommandHistoryTest {
     private final List<IOException> failures = new ArrayList<>();
 
     private CommandHistory history(Path file) {
-        return new CommandHistory(file, Set.of("configs", "topics"), failures::add);
+        return new CommandHistory(file, Set.of("configs", "topics", "users"), failures::add);
     }
 
     @ParameterizedTest
@@ -43,6 +43,9 @@ class CommandHistoryTest {
                 "configs --topic 'orders --add-config token=x",
                 "configs --topic --add-config password=x",
                 "topics --password x",
+                "users create app hunter2",
+                "kagami users create app --json -phunter2",
+                "configs alter --add-config ssl.key.password=x",
                 "topics # the password is x",
                 " topics --list",
                 "hunter2",
@@ -69,6 +72,7 @@ class CommandHistoryTest {
                 "kagami topics --describe --topic password-resets,tokens",
                 "topics --command-config ~/secrets/sasl.properties --bootstrap-server dr1:9093",
                 "configs --alter --topic orders --add-config retention.ms=1 # one millisecond",
+                "users delete app --yes --bootstrap-server dr1:9093",
                 "configs --alter --delete-config sasl.jaas.config"
             })
     void otherLinesAreStoredOnceForTheOwnerOnly(String line) throws IOException {
