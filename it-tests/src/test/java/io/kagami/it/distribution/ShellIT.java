@@ -224,6 +224,22 @@ class ShellIT {
     }
 
     @Test
+    void aTypedPasswordIsNeitherShownNorRecalled() {
+        try (Tmux terminal = bash(TestDirs.fresh("shell-password"))) {
+            typePassword(terminal.enter("kagami users create typed --command-config '" + config + "'"), "Created");
+            openShell(terminal.awaitLine("$"));
+            typePassword(terminal.enter("users create typed"), "Replaced");
+            terminal.awaitLine(PROMPT).press("Up").awaitLine(PROMPT + " users create typed");
+        }
+    }
+
+    private static void typePassword(Tmux terminal, String result) {
+        terminal.awaitText("typed on ").enter("hunter2").awaitText("Repeat the password");
+        terminal.enter("hunter2").awaitText(result);
+        terminal.awaitRows(rows -> assertThat(rows).noneMatch(row -> row.contains("hunter2")));
+    }
+
+    @Test
     void theHelpOfMirrorsFitsTheTerminal() {
         try (Tmux terminal = bash(TestDirs.fresh("mirrors-help"))) {
             for (String command : List.of("", "plan", "start", "failover")) {
