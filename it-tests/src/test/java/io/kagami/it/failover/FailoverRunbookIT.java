@@ -4,7 +4,6 @@ import static io.kagami.it.support.KagamiCluster.SOON;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.kagami.cli.demo.KafkaJars;
 import io.kagami.it.support.Announce;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Cli;
@@ -12,7 +11,6 @@ import io.kagami.it.support.Eventually;
 import io.kagami.it.support.Fill;
 import io.kagami.it.support.FullTier;
 import io.kagami.it.support.Guide;
-import io.kagami.it.support.KafkaTools;
 import io.kagami.it.support.KagamiCluster;
 import io.kagami.it.support.Operator;
 import io.kagami.it.support.RawComparer;
@@ -144,12 +142,9 @@ class FailoverRunbookIT {
         Files.write(
                 dir.resolve("dr.properties"),
                 RUNBOOK.code("1. Connect", "properties").stream()
-                        .map(line -> withAddresses(line).replace("PASSWORD", Canary.password("admin")))
+                        .map(line -> line.replace("PASSWORD", Canary.password("admin")))
                         .toList());
-        List<String> jars = KafkaJars.classPath(Sources.NEWEST, Announce::say);
-        KafkaTools.install(dir.resolve("kafka-configs.sh"), jars, "org.apache.kafka.tools.ConfigCommand");
-        KafkaTools.install(
-                dir.resolve("kafka-leader-election.sh"), jars, "org.apache.kafka.tools.LeaderElectionCommand");
+        Files.writeString(dir.resolve("app.password"), Canary.password("app"));
     }
 
     /** Raises the floor above the size of any disk. */
@@ -167,16 +162,17 @@ class FailoverRunbookIT {
                 .all());
     }
 
-    /** Runs the commands of a section and returns what they printed. */
+    /** Runs the commands of a section, each in a new shell with the variables that step 1 exports, and returns what they printed. */
     private String follow(String section) {
-        Map<String, String> environment = Map.of(
-                "PATH",
-                dir + ":" + Checkout.distribution().resolve("bin") + ":" + System.getenv("PATH"),
-                "APP_PASSWORD",
-                Canary.password("app"));
+        Map<String, String> environment =
+                Map.of("PATH", Checkout.distribution().resolve("bin") + ":" + System.getenv("PATH"));
+        List<String> exports = RUNBOOK.code("1. Connect", "sh").stream()
+                .filter(line -> line.startsWith("export "))
+                .toList();
         StringBuilder printed = new StringBuilder();
         for (String command : RUNBOOK.code(section, "sh")) {
-            List<String> arguments = List.of("-ec", "cd \"$0\"\n" + withAddresses(command), dir.toString());
+            String script = "cd \"$0\"\n" + String.join("\n", exports) + "\n" + command;
+            List<String> arguments = List.of("-ec", withAddresses(script), dir.toString());
             Cli.Result result = Cli.run("sh", arguments, environment, 240);
             Announce.say(command + "\n" + result.out() + result.err());
             assertThat(result.exitCode())

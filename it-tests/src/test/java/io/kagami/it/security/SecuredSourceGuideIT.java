@@ -117,7 +117,8 @@ class SecuredSourceGuideIT {
     /** Runs the code blocks of a numbered section and returns what they printed. */
     private String follow(int step, String password) throws IOException {
         String section = Checkout.read(Checkout.root().resolve("docs/mirror/secured-source.md"))
-                .split("(?m)^## ")[step]
+                .split("(?m)^## (?=\\d)")[step]
+                .split("(?m)^## ")[0]
                 .replace("prod-kafka:9093", source.endpoint("SASL_SSL").address())
                 .replace("localhost:9092", kagami.process().bootstrap());
         assertThat(section).startsWith(step + ". ").contains("```sh");

@@ -12,11 +12,9 @@ import java.util.stream.Stream;
  * @param page relative to the root of the checkout
  */
 public record Guide(String page) {
-    /** The page's commands, without a trailing {@code --command-config}, because a test has its own client file. */
+    /** The lines of the page's shell blocks. */
     public List<String> commands() {
-        return codeIn(text(), "sh")
-                .map(line -> line.replaceFirst(" --command-config \\S+$", ""))
-                .toList();
+        return codeIn(text(), "sh").toList();
     }
 
     /** The lines of a section's code blocks in one language. Fails if there are none. */
