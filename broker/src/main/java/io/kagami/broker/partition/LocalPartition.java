@@ -38,7 +38,6 @@ import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
-import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.KafkaStorageException;
 import org.apache.kafka.common.errors.OffsetOutOfRangeException;
 import org.apache.kafka.common.errors.PolicyViolationException;
@@ -358,7 +357,7 @@ final class LocalPartition implements Replica {
             settle(written, () -> {
                 refuseUnlessWritable();
                 if (handingOver && !BatchHeader.control(batches, batches.position())) {
-                    throw new InvalidRequestException(
+                    throw new ReadOnlyTopicException(
                             "Topic " + topic + " is read-only: it is being handed over to another cluster.");
                 }
                 if (!precondition.getAsBoolean()) {
@@ -425,7 +424,7 @@ final class LocalPartition implements Replica {
             throw new KafkaStorageException(this + " is offline: " + trouble());
         }
         if (mode == Mode.MIRRORED) {
-            throw new InvalidRequestException("Topic " + topic + " is read-only: it is mirrored by the cluster mirror "
+            throw new ReadOnlyTopicException("Topic " + topic + " is read-only: it is mirrored by the cluster mirror "
                     + mirror + ". Stop mirroring it to write to it.");
         }
         refuseUnlessLeader();

@@ -3,6 +3,7 @@ package io.kagami.broker.api.produce;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.produce.ProduceCheck.RecordFault;
 import io.kagami.broker.api.produce.ProduceCheck.Verdict;
+import io.kagami.broker.api.produce.RefusedWriteLog.Client;
 import io.kagami.broker.api.transactions.TransactionalAppends;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.cluster.OwnTopics;
@@ -10,6 +11,7 @@ import io.kagami.broker.net.CloseConnection;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.ReadOnlyTopicException;
 import io.kagami.log.Appended;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -62,6 +64,7 @@ public final class ProduceHandler implements Handler {
     private final InstantSource clock;
     private final TransactionalAppends transactions;
     private final ForwardedWrites forwards;
+    private final RefusedWriteLog refusedWrites;
 
     /** @param inflatedBytesMax what the records of one batch may inflate to while they are checked */
     public ProduceHandler(
@@ -75,12 +78,14 @@ public final class ProduceHandler implements Handler {
         this.partitions = partitions;
         this.inflatedBytesMax = inflatedBytesMax;
         this.clock = clock;
+        this.refusedWrites = new RefusedWriteLog(clock);
     }
 
     @Override
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         ProduceRequestData body = (ProduceRequestData) request.body();
         Errors whole = refusal(body);
+        Client client = new Client(request.header().clientId(), session);
         Set<Target> seen = new HashSet<>();
         List<CompletableFuture<Void>> pending = new ArrayList<>();
         List<ForwardedWrites.Batch> forwarded = new ArrayList<>();
@@ -96,7 +101,7 @@ public final class ProduceHandler implements Handler {
                 } else if (!seen.add(new Target(topic.name(), topic.topicId(), data.index()))) {
                     refuse(answer, Errors.INVALID_REQUEST, "partition " + data.index() + " is named twice");
                 } else {
-                    pending.add(write(topic, data, body, request.version(), answer, forwarded));
+                    pending.add(write(topic, data, body, request.version(), client, answer, forwarded));
                 }
             }
             if (!answers.partitionResponses().isEmpty()) {
@@ -140,6 +145,7 @@ public final class ProduceHandler implements Handler {
             PartitionProduceData data,
             ProduceRequestData body,
             short version,
+            Client client,
             PartitionProduceResponse answer,
             List<ForwardedWrites.Batch> forwarded) {
         boolean byId = version >= TOPIC_IDS_FROM;
@@ -164,7 +170,7 @@ public final class ProduceHandler implements Handler {
         ByteBuffer batch = RecordBatches.bytes(data.records());
         MirrorPartition route = forwards.routeOf(partition, batch, clock);
         if (route == null) {
-            return append(partition, batch, body, version, answer);
+            return append(partition, batch, body, version, client, answer);
         }
         Verdict refusal = transactional(batch)
                 ? Verdict.refused(
@@ -181,7 +187,7 @@ public final class ProduceHandler implements Handler {
                 batch,
                 result -> result.isPresent()
                         ? relay(result.get(), answer)
-                        : append(partition, batch, body, version, answer),
+                        : append(partition, batch, body, version, client, answer),
                 done));
         return done;
     }
@@ -206,6 +212,7 @@ public final class ProduceHandler implements Handler {
             ByteBuffer batch,
             ProduceRequestData body,
             short version,
+            Client client,
             PartitionProduceResponse answer) {
         Verdict verdict = checker(partition).check(batch, version);
         answer.setLogAppendTimeMs(verdict.appendTimeMs());
@@ -237,6 +244,9 @@ public final class ProduceHandler implements Handler {
         }
         return appending
                 .handle((appended, failure) -> {
+                    if (failure != null && Causes.of(failure) instanceof ReadOnlyTopicException refused) {
+                        refusedWrites.record(partition.topic(), client, refused.getMessage());
+                    }
                     fill(answer, partition, appended, failure);
                     return (Void) null;
                 })

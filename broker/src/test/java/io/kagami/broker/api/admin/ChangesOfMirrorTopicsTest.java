@@ -2,6 +2,9 @@ package io.kagami.broker.api.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.kagami.broker.api.Admissions;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.HostPort;
@@ -91,6 +94,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.KeyValuePair;
 
 /**
  * Everything that a client may change of a topic, tried in every state of a mirror topic, each time beside an ordinary topic in the same
@@ -285,6 +290,25 @@ class ChangesOfMirrorTopicsTest {
     }
 
     @Test
+    void aRefusedWriteIsLoggedOnceWithItsTopicAndClient() {
+        phase = Phase.MIRRORING;
+        String mirrored = mirrorTopic();
+        create("ordinary", null);
+        Logger logger = (Logger) LoggerFactory.getLogger(ProduceHandler.class.getPackageName());
+        ListAppender<ILoggingEvent> lines = new ListAppender<>();
+        lines.start();
+        logger.addAppender(lines);
+        try {
+            produce(mirrored, "ordinary");
+            produce(mirrored, "ordinary");
+        } finally {
+            logger.detachAppender(lines);
+        }
+        assertThat(lines.list).singleElement().satisfies(line -> assertThat(line.getKeyValuePairs())
+                .contains(new KeyValuePair("topic", mirrored), new KeyValuePair("clientId", "app")));
+    }
+
+    @Test
     void noTransactionTakesInAMirrorTopic() {
         phase = Phase.MIRRORING;
         String mirrored = mirrorTopic();
@@ -334,7 +358,10 @@ class ChangesOfMirrorTopicsTest {
     private <T extends ApiMessage> T ask(Class<T> type, ApiMessage body, int version) {
         Request request = new Request(
                 ApiTable.find(body.apiKey()),
-                new RequestHeaderData().setRequestApiKey(body.apiKey()).setRequestApiVersion((short) version),
+                new RequestHeaderData()
+                        .setClientId("app")
+                        .setRequestApiKey(body.apiKey())
+                        .setRequestApiVersion((short) version),
                 body,
                 Unpooled.EMPTY_BUFFER,
                 0);

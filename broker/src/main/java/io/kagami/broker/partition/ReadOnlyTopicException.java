@@ -1,0 +1,12 @@
+package io.kagami.broker.partition;
+
+import org.apache.kafka.common.errors.InvalidRequestException;
+
+/** A write to a topic that is mirrored or being handed over. The client gets {@code INVALID_REQUEST}. */
+public final class ReadOnlyTopicException extends InvalidRequestException {
+    private static final long serialVersionUID = 1L;
+
+    ReadOnlyTopicException(String message) {
+        super(message);
+    }
+}
