@@ -72,8 +72,7 @@ final class Figures {
     }
 
     static String producers(List<Long> ids, boolean known) {
-        return names(
-                ids.stream().map(id -> id < 0 ? "without ID" : id.toString()).toList(), known);
+        return names(ids.stream().map(id -> id < 0 ? "without ID" : "ID " + id).toList(), known);
     }
 
     /** @param known whether an empty list means that there are none */

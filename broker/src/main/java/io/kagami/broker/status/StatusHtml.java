@@ -282,13 +282,18 @@ final class StatusHtml {
         html.add(
                 """
                 <h3>Forwarded topics, worst first</h3><div class="scroll" id="forwards-{}" tabindex="0"><table class="forwards">
-                <thead><tr><th>Topic</th><th>State</th><th>Direct records</th><th>Direct producer IDs</th><th>Transactional producer IDs</th><th>Groups on the source</th></tr></thead><tbody>
+                <thead><tr><th>Topic</th><th>State</th><th>Applications</th>
+                <th>Direct records</th><th>Direct producers</th><th>Transactional producers</th><th>Groups on the source</th></tr></thead><tbody>
                 """,
                 mirror.name());
         for (ForwardedTopic topic : topics.subList(0, Math.min(topics.size(), FORWARDS_MAX))) {
             html.add("<tr data-topic=\"{}\"><td>{}</td><td>", topic.topic(), topic.topic());
             Severity severity = topic.faults().isEmpty() ? Severity.OK : Severity.WARNING;
             badge(new Label(topic.shownState(), topic.has(StatusCode.FORWARD_UNAVAILABLE) ? Severity.ERROR : severity));
+            html.add("</td><td>");
+            badge(topic.moved()
+                    .map(moved -> moved ? new Label("moved", Severity.OK) : new Label("not moved", Severity.WARNING))
+                    .orElse(new Label(Figures.UNKNOWN, Severity.WARNING)));
             html.add(
                     "</td><td>{}</td><td>{}</td><td>{}</td><td>{}</td></tr>\n",
                     topic.writersKnown()

@@ -302,7 +302,25 @@ class StatusPageTest {
                                 List.of(StatusCode.GROUPS_ON_SOURCE.of(MARKUP))))));
 
         assertThat(fresh())
-                .containsSubsequence("id=\"forwards-prod\"", "<td>b<", ">1%", "4711", "4712", ESCAPED, "<td>a<", ">0%")
+                .containsSubsequence(
+                        "id=\"forwards-prod\"",
+                        "<td>b<",
+                        ">not moved<",
+                        ">1%",
+                        ">ID 4711<",
+                        ">ID 4712<",
+                        ESCAPED,
+                        "<td>a<",
+                        ">moved<",
+                        ">0%")
                 .doesNotContain(MARKUP);
+    }
+
+    @Test
+    void aForwardedTopicIsNotCalledMovedWhileAFaultCouldHideAnApplication() {
+        description = CompletableFuture.completedFuture(mirror(Described.CONNECTED)
+                .withForwards(List.of(Described.forwarded("a", StatusCode.SOURCE_GROUPS_UNKNOWN.of("timeout")))));
+
+        assertThat(fresh()).contains("id=\"forwards-prod\"").doesNotContain(">moved<", ">not moved<");
     }
 }
