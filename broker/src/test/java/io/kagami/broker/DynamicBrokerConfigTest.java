@@ -41,6 +41,25 @@ class DynamicBrokerConfigTest {
         assertThat(live.followerBytesPerSecond()).isEqualTo(7);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "sasl.kerberos.min.time.before.relogin, 58000, true",
+        "sasl.login.refresh.buffer.seconds, 60, true",
+        "sasl.kerberos.min.time.before.relogin, soon, false",
+        "sasl.enabled.mechanisms, PLAIN, false",
+        "ssl.secure.random.implementation, SHA1PRNG, false"
+    })
+    void aSecuredBrokerAcceptsOnlyTheSecurityConfigsThatSecureNothing(String key, String value, boolean accepted) {
+        DynamicBrokerConfig secured = new DynamicBrokerConfig(BrokerConfigReader.parse(
+                List.of(
+                        "log.dirs=/data",
+                        "listeners=SASL_PLAINTEXT://127.0.0.1:9092",
+                        "sasl.enabled.mechanisms=SCRAM-SHA-512"),
+                "test"));
+        Map<String, String> wanted = Map.of(key, value);
+        assertThat(secured.problem(wanted, wanted).isEmpty()).isEqualTo(accepted);
+    }
+
     @Test
     void theOwnSettingHidesThatOfAllBrokersAndThatTheFile() {
         List<String> seen = new ArrayList<>();

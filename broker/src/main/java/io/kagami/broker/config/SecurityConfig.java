@@ -143,10 +143,14 @@ public record SecurityConfig(
 
     /**
      * Why a dynamic broker config is refused: it would be stored without securing the listener.
-     * Setting a store to its current path, which makes Kafka reload it, is accepted.
+     * Setting a store to its current path, which makes Kafka reload it, is accepted. So are the settings of Kafka's credential renewal,
+     * which secure nothing and have no effect here.
      */
     public Optional<String> dynamicRefusal(String key, String value) {
         ListenerKey.Name name = ListenerKey.Name.parse(key);
+        if (name.key().startsWith("sasl.") && SecurityKeys.withoutEffect(name.key())) {
+            return Optional.empty();
+        }
         return Stream.concat(listeners.stream(), controller.stream())
                 .filter(listener -> listener.isSecured()
                         && name.isTlsOrSasl()
