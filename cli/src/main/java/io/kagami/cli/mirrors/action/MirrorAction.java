@@ -86,6 +86,16 @@ public abstract class MirrorAction implements Callable<Integer> {
         return connection.connect(clusters, patience);
     }
 
+    /** A {@code kagami} command with this command's connection options. */
+    public final String suggest(String arguments) {
+        return connection.suggest(arguments);
+    }
+
+    /** The address of the cluster, for a prompt. */
+    public final String target() {
+        return connection.target(clusters);
+    }
+
     protected final void require(boolean condition, String otherwise) {
         if (!condition) {
             throw new ParameterException(spec.commandLine(), otherwise);

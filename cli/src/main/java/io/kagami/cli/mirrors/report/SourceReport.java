@@ -17,12 +17,21 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** What a mirror finds on its source right after it was created or altered: the connection, and what each pattern matches. */
 public record SourceReport(String status, MirrorHealth health, List<PatternMatch> matches, List<String> warnings) {
-    /** The change is stored already, so a failed check is a warning. */
     public static SourceReport of(Wire wire, String mirror) {
+        return of(wire, mirror, arguments -> "kagami " + arguments);
+    }
+
+    /**
+     * The change is stored already, so a failed check is a warning.
+     *
+     * @param suggest makes a command of arguments
+     */
+    public static SourceReport of(Wire wire, String mirror, UnaryOperator<String> suggest) {
         MirrorDescription described;
         try {
             described = wire.describeMirrors(
@@ -45,9 +54,9 @@ public record SourceReport(String status, MirrorHealth health, List<PatternMatch
                                             + "; check the addresses and firewalls"
                                     : status)
                             + ". The mirror keeps retrying. To change it: "
-                            + CommandText.of(
-                                    "kagami configs --alter --entity-type cluster-mirrors --entity-name {mirror} --add-config-file FILE",
-                                    mirror));
+                            + suggest.apply(CommandText.of(
+                                    "configs --alter --entity-type cluster-mirrors --entity-name {mirror} --add-config-file FILE",
+                                    mirror)));
         }
         warnings.addAll(check.warnings());
         return new SourceReport(status, health, check.matches(), warnings);
