@@ -13,6 +13,7 @@ import io.kagami.mirror.config.DestructiveChanges;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.config.admission.ConfigAdmission;
+import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.ApplyClusterMirrorsRequest;
@@ -29,6 +30,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -41,6 +43,13 @@ import org.apache.kafka.common.protocol.Errors;
 /** Gives several mirrors their complete configurations with one metadata record, so that all of them change or none does. */
 public final class MirrorApplication {
     private static final String CLUSTER_ID = MirrorKey.SOURCE_CLUSTER_ID.key();
+    private static final List<MirrorKey> FILTERS = List.of(
+            MirrorKey.TOPICS_INCLUDE,
+            MirrorKey.TOPICS_EXCLUDE,
+            MirrorKey.PRIORITY_TOPICS,
+            MirrorKey.GROUPS_INCLUDE,
+            MirrorKey.GROUPS_EXCLUDE);
+    private static final int GLOB_WARNINGS_MAX = 20;
 
     private final Cluster cluster;
     private final ConfigAdmission admission;
@@ -115,6 +124,7 @@ public final class MirrorApplication {
             alteration.paused(name, admitted.config().exclude()).ifPresent(warnings::add);
         }
         warnings.addAll(admitted.warnings());
+        warnings.addAll(globWarnings(definition));
 
         // The admission has warned of the keys that it ignores.
         requested.keySet().retainAll(MirrorKey.allNames());
@@ -131,6 +141,18 @@ public final class MirrorApplication {
             replacements.add(new MirrorReplacement(name, MirrorReplacement.digest(existing), configs));
         }
         return new MirrorDiff(name, (short) 0, null, existing == null, changes, warnings);
+    }
+
+    /** These need no source, so a dry run has them too. */
+    private static List<String> globWarnings(MirrorDefinition definition) {
+        List<String> warnings = new ArrayList<>();
+        for (MirrorKey key : FILTERS) {
+            String patterns = Objects.requireNonNullElse(definition.configs().get(key.key()), "");
+            for (String pattern : PatternList.split(patterns)) {
+                PatternAdvice.globWarning(key.key(), pattern).ifPresent(warning -> warnings.add(warning.text()));
+            }
+        }
+        return warnings.stream().limit(GLOB_WARNINGS_MAX).toList();
     }
 
     private void authorize(MirrorDefinition definition, boolean isNew) {

@@ -22,6 +22,7 @@ import io.kagami.protocol.MirrorMessages.ConfigDiff.Kind;
 import io.kagami.protocol.MirrorMessages.MirrorDefinition;
 import io.kagami.protocol.MirrorMessages.MirrorDiff;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.HashMap;
@@ -121,6 +122,20 @@ class MirrorApplicationTest {
         assertThat(preview.errorCode()).as("%s", preview).isZero();
         assertThat(apply(false, mirror)).isEqualTo(preview);
         return preview.mirrors().get(0).changes();
+    }
+
+    @Test
+    void aPatternThatLooksLikeAGlobIsAWarningWithAndWithoutADryRun() {
+        for (String name : List.of("m", "new")) {
+            MirrorDefinition globbed = mirror(name, "canary", "topics.include", "orders*,payments.*");
+            for (boolean dryRun : List.of(true, false)) {
+                assertThat(apply(dryRun, globbed).mirrors().get(0).warnings())
+                        .contains(StatusCode.PATTERN_GLOB
+                                .of("topics.include", "orders*", "orders.*")
+                                .text())
+                        .noneMatch(warning -> warning.contains("payments"));
+            }
+        }
     }
 
     private Map<String, String> stored() {

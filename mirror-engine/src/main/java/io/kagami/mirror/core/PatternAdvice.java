@@ -19,6 +19,11 @@ public final class PatternAdvice {
         return regex.equals(pattern) ? Optional.empty() : Optional.of(regex);
     }
 
+    public static Optional<Notice> globWarning(String key, String pattern) {
+        return globAsRegex(pattern)
+                .map(regex -> StatusCode.PATTERN_GLOB.of(key, pattern, regex).map(Printable::text));
+    }
+
     /** An error for a valid pattern that no topic name could match. */
     public static Optional<String> topicError(String pattern) {
         return RegexShape.whyNoTopicMatches(pattern)
@@ -32,11 +37,10 @@ public final class PatternAdvice {
      * @param subject what the pattern selects, such as "topic of the source"
      */
     public static Optional<Notice> warning(String key, String pattern, boolean matchesNothing, String subject) {
-        Optional<String> meant = globAsRegex(pattern);
         if (!matchesNothing) {
-            return meant.map(
-                    regex -> StatusCode.PATTERN_GLOB.of(key, pattern, regex).map(Printable::text));
+            return globWarning(key, pattern);
         }
+        Optional<String> meant = globAsRegex(pattern);
         boolean quoted = meant.isEmpty() && (pattern.startsWith("\"") || pattern.startsWith("'"));
         Notice unmatched =
                 (quoted ? StatusCode.PATTERN_QUOTED : StatusCode.PATTERN_UNMATCHED).of(key, pattern, subject);

@@ -23,8 +23,10 @@ import io.kagami.protocol.config.TextFile;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -151,9 +153,11 @@ public final class ApplyAction extends MirrorAction {
             print(view.lines());
         }
         for (MirrorDiff diff : response.mirrors()) {
-            List<String> warnings = new ArrayList<>(diff.warnings());
+            // The check of the source repeats the warnings about globs.
+            Set<String> warnings = new LinkedHashSet<>(diff.warnings());
             if (!dryRun && !diff.changes().isEmpty()) {
-                warnings.addAll(SourceReport.of(wire, diff.mirror()).warnings());
+                warnings.addAll(
+                        SourceReport.of(wire, diff.mirror(), this::suggest).warnings());
             }
             warnings.forEach(warning -> warn("mirror " + diff.mirror() + ": " + warning));
         }
