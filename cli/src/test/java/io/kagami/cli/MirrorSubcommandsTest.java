@@ -166,6 +166,29 @@ class MirrorSubcommandsTest {
     }
 
     @Test
+    void theHintsOfCreateKeepTheConnectionOptions() {
+        respond(PrivateApi.CREATE_CLUSTER_MIRROR, Stream.empty());
+        describe(Described.mirror(
+                "m", new MirrorHealth(StatusCode.CONNECTING.of(), List.of(), List.of()), List.of(), List.of()));
+        assertThat(run("create m --source k:9092 --bootstrap-server dr:9093")).isZero();
+        assertThat(shell.out()).contains("kagami mirrors start m --topics all --bootstrap-server dr:9093\n");
+        assertThat(shell.err()).contains("--entity-name m --add-config-file FILE --bootstrap-server dr:9093\n");
+    }
+
+    @Test
+    void thePromptOfDeleteNamesTheCluster() {
+        describe(Described.mirror(
+                "m", new MirrorHealth(StatusCode.CONNECTED.of(), List.of(), List.of()), List.of(), List.of()));
+        StringBuilder prompts = new StringBuilder();
+        shell.keyboard = prompt -> {
+            prompts.append(prompt);
+            return "n";
+        };
+        assertThat(run("delete m --bootstrap-server dr:9093")).isEqualTo(Shell.FAILED);
+        assertThat(prompts).contains("Delete mirror m on dr:9093?");
+    }
+
+    @Test
     void aDrainPrintsASharedNoteOnce() {
         respond(PrivateApi.STOP_MIRROR_TOPICS, drained(14));
         assertThat(run("drain m --topics all")).isZero();

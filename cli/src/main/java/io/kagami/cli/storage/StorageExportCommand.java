@@ -112,12 +112,14 @@ public final class StorageExportCommand implements Callable<Integer> {
         for (String name : selection.topics()) {
             if (!name.equals("all") && Topic.isValid(name) && wanted.test(name) && !all.containsKey(name)) {
                 throw new Refused("Topic " + name + " does not exist at " + wire.address()
-                        + ", is internal, or is hidden by ACLs. List the topics with: kagami topics --list");
+                        + ", is internal, or is hidden by ACLs. List the topics with: "
+                        + connection.suggest("topics --list"));
             }
         }
         all.keySet().removeIf(wanted.negate());
         if (all.isEmpty()) {
-            throw new Refused("No topic at " + wire.address() + " matches. List the topics with: kagami topics --list");
+            throw new Refused("No topic at " + wire.address() + " matches. List the topics with: "
+                    + connection.suggest("topics --list"));
         }
         all.values().forEach(topic -> wire.check(topic.errorCode(), null, "Cannot describe topic " + topic.name()));
         return List.copyOf(all.values());

@@ -136,7 +136,8 @@ public final class StorageScrubCommand implements Callable<Integer> {
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(POLL_MS));
             if (Thread.currentThread().isInterrupted()) {
-                throw new Refused("The scrub continues. To see its progress, run: kagami storage scrub --status");
+                throw new Refused("The scrub continues. To see its progress, run: "
+                        + connection.suggest("storage scrub --status"));
             }
             try {
                 poll(wire, report, awaited);

@@ -236,4 +236,13 @@ class StorageExportCommandTest {
                 """
                                 .formatted(Files.size(output.resolve("partitions/t-0/00000000000000000000.log"))));
     }
+
+    @Test
+    void theHintForAMissingTopicKeepsTheConnectionOptions(@TempDir Path parent) {
+        ShellRun run = new ShellRun();
+        String output = parent.resolve("export").toString();
+        assertThat(run.run("storage", "export", output, "--topics", "missing", "--bootstrap-server", "dr:9093"))
+                .isEqualTo(1);
+        assertThat(run.err()).contains("kagami topics --list --bootstrap-server dr:9093");
+    }
 }

@@ -157,4 +157,18 @@ class VerifyReportTest {
         assertThat(report(ALL, partition).isEqual()).isTrue();
         assertThat(report(ALL, partition).table().lines().get(1)).endsWith("records");
     }
+
+    @Test
+    void theCommandForTheLedgerNamesTheMirrorAndKeepsTheConnection() {
+        LedgerFindings ledger = new LedgerFindings();
+        ledger.add("t", 0, "RETENTION_GAP", 5);
+        VerifyScope scope = new VerifyScope("m", List.of(), List.of(), Set.of(), 0, Long.MAX_VALUE, 0, false);
+        VerifyReport report = new VerifyReport(scope, List.of(), ledger.findings(), 0);
+
+        assertThat(report.findings(arguments -> "kagami " + arguments + " --bootstrap-server dr:9093"))
+                .filteredOn(finding -> finding.notice().is(StatusCode.LOSSES_RECORDED))
+                .singleElement()
+                .satisfies(finding ->
+                        assertThat(finding.text()).endsWith("Run kagami ledger --mirror m --bootstrap-server dr:9093"));
+    }
 }

@@ -144,7 +144,7 @@ public final class VerifyAction extends MirrorAction {
             lines.addAll(FindingLines.section("Differences", report.findings(), Severity.ERROR));
             lines.addAll(FindingLines.section("Could not be compared", report.findings(), Severity.UNKNOWN));
             lines.addAll(FindingLines.section(
-                    "Not compared, or different as expected", report.findings(), Severity.WARNING));
+                    "Not compared, or different as expected", report.findings(this::suggest), Severity.WARNING));
             lines.addAll(List.of("", report.summary()));
         }
         lines.forEach(screen.out()::println);

@@ -68,7 +68,7 @@ public final class CreateAction extends MirrorAction {
             if (response.errorCode() != 0 || !json) {
                 output.print(response, "Created");
             }
-            SourceReport report = SourceReport.of(wire, mirror);
+            SourceReport report = SourceReport.of(wire, mirror, this::suggest);
             if (json) {
                 Map<String, Object> result = output.resultJson(response, true);
                 report.addTo(result, response.warnings());
@@ -85,9 +85,9 @@ public final class CreateAction extends MirrorAction {
         return configs.getOrDefault("topics.include", "").isBlank()
                 ? List.of(
                         "Nothing is mirrored yet. To start:",
-                        CommandText.of("  kagami mirrors start {mirror} --topics all", mirror))
+                        "  " + suggest(CommandText.of("mirrors start {mirror} --topics all", mirror)))
                 : List.of(
                         "Topics that match topics.include start automatically. To follow them:",
-                        CommandText.of("  kagami mirrors describe {mirror} --watch", mirror));
+                        "  " + suggest(CommandText.of("mirrors describe {mirror} --watch", mirror)));
     }
 }

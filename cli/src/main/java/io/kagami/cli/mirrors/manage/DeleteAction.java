@@ -59,7 +59,9 @@ public final class DeleteAction extends MirrorAction {
                 }
                 result.printPreview(preview);
                 Confirmation.ask(
-                        screen, "The mirror's configs and credentials are deleted.", "Delete mirror " + mirror + "?");
+                        screen,
+                        "The mirror's configs and credentials are deleted.",
+                        "Delete mirror " + mirror + " on " + target() + "?");
             }
             return result.print(
                     change(wire, PrivateApi.DELETE_CLUSTER_MIRROR, new DeleteClusterMirrorRequest(mirror)), "Deleted");

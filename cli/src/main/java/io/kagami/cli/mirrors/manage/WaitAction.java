@@ -50,7 +50,7 @@ public final class WaitAction extends MirrorAction {
                     .orElseThrow(() -> output.refusal(
                             Errors.RESOURCE_NOT_FOUND.code(),
                             "there is no such operation; `"
-                                    + CommandText.of("kagami mirrors operations {mirror}", mirror)
+                                    + suggest(CommandText.of("mirrors operations {mirror}", mirror))
                                     + "` lists the recent ones"));
             MirrorResponse result = found.result() != null
                     ? found.result()
