@@ -232,7 +232,7 @@ public enum TopicKey {
             null,
             null,
             bool(),
-            "Set by a mirror: the log start offset does not follow the source's until --accept-config."),
+            "Set by a mirror: the log start offset does not follow the source's until kagami mirrors recover with --accept-config."),
     MIRROR_START_OFFSETS(
             StartOffsets.CONFIG,
             null,

@@ -42,7 +42,7 @@ public final class StatusPage implements ScrapeServer.Page, AutoCloseable {
         /** By name; empty while the node is not ready. */
         Map<String, MirrorSpec> mirrors();
 
-        /** As {@code kagami mirrors --describe}, with partitions. */
+        /** As {@code kagami mirrors describe}, with partitions. */
         CompletionStage<MirrorDescription> describe(String mirror);
 
         CompletionStage<TotalLag> lag(String mirror);

@@ -50,7 +50,7 @@ final class ConfigReference {
             %s
             ## Mirror configs
 
-            Set these in the file passed to `kagami mirrors create NAME --mirror-config`, or with `kagami configs --alter --entity-type cluster-mirrors`.
+            Set these in the file passed to `kagami mirrors create NAME --mirror-config FILE`, or with `kagami configs --alter --entity-type cluster-mirrors`.
 
             | Key | Default | Type | Description |
             |---|---|---|---|

@@ -112,7 +112,7 @@ public enum MirrorKey {
             "hold",
             ConfigDef.Type.STRING,
             "Handling of source config changes that may delete destination records: hold waits for "
-                    + "mirrors recover --accept-config; apply syncs them without confirmation."),
+                    + "kagami mirrors recover with --accept-config; apply syncs them without confirmation."),
     RETENTION_GAP(
             "retention.gap.policy",
             "continue",

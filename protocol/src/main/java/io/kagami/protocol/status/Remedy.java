@@ -58,7 +58,7 @@ public enum Remedy {
             "If it has groups, allow the mirror's principal DESCRIBE on them, or their offsets are not synced"),
     ALLOW_GROUP_CONFIGS(
             "Allow the mirror's principal DESCRIBE_CONFIGS on these groups, or set their configs on the destination"),
-    SET_CONFIGS("Set the intended values with kafka-configs"),
+    SET_CONFIGS("Set the intended values with kagami configs"),
     SET_AUTHORIZER("Set authorizer.class.name"),
     INCLUDE_ACLS("Select them with acls.include and acls.exclude"),
     EXCLUDE_ACLS("Leave them out with acls.exclude"),

@@ -1,2 +1,2 @@
-/** Compares the replicas of mirror partitions with the source, for {@code kagami mirrors --verify}. */
+/** Compares the replicas of mirror partitions with the source, for {@code kagami mirrors verify}. */
 package io.kagami.broker.mirror.verify;
