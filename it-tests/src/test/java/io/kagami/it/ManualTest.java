@@ -3,6 +3,7 @@ package io.kagami.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Checkout;
+import io.kagami.protocol.status.StatusCode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ class ManualTest {
                     .split(" ");
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
     private static final Pattern FIRST_CELL = Pattern.compile("(?m)^\\| ([^|]+) \\|");
+    private static final Pattern CODE_TABLE = Pattern.compile("(?m)^(\\| Code \\|.*\\n(?:\\|.*\\n)++)");
     private static final Pattern COMMENT_LINE = Pattern.compile("(?m)^ *(/\\*|\\*|//).*$");
     private static final Pattern CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");
 
@@ -88,13 +90,30 @@ class ManualTest {
                 .map(source -> CONCATENATION.matcher(source).replaceAll(""))
                 .collect(Collectors.joining("\n"));
         List<String> fragments = Stream.of("docs/operate/troubleshoot.md", "docs/mirror/failover-runbook.md")
-                .flatMap(page -> matches(FIRST_CELL, prose(Checkout.root().resolve(page))).stream())
+                .map(page -> prose(Checkout.root().resolve(page)))
+                .flatMap(page -> Stream.concat(matches(FIRST_CELL, page).stream(), messagesBesideCodes(page)))
                 .flatMap(cell -> matches(CODE_SPAN, cell).stream())
                 .toList();
         assertThat(fragments).hasSizeGreaterThan(10);
         assertThat(fragments.stream().filter(fragment -> !code.contains(fragment)))
                 .as("messages that no main source contains")
                 .isEmpty();
+    }
+
+    private static Stream<String> messagesBesideCodes(String page) {
+        return matches(CODE_TABLE, page).stream()
+                .filter(table -> table.startsWith("| Code | Message |"))
+                .flatMap(table -> table.lines().skip(2))
+                .map(row -> row.split(" \\| ", 3)[1]);
+    }
+
+    @Test
+    void theTroubleshootingTablesAreKeyedByStatusCodes() {
+        assertThat(matches(CODE_TABLE, prose(Checkout.root().resolve("docs/operate/troubleshoot.md"))).stream()
+                        .flatMap(table -> matches(FIRST_CELL, table).stream())
+                        .flatMap(cell -> matches(CODE_SPAN, cell).stream()))
+                .hasSizeGreaterThan(50)
+                .isSubsetOf(Stream.of(StatusCode.values()).map(Enum::name).toList());
     }
 
     private static boolean resolves(Path page, String link) {

@@ -3,9 +3,16 @@ package io.kagami.it.monitoring;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.metrics.MetricCatalogue;
+import io.kagami.it.docs.GeneratedPage;
 import io.kagami.it.support.Checkout;
+import java.io.IOException;
+import java.io.StringReader;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Properties;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -22,6 +29,56 @@ class MonitoringFilesTest {
 
     private static String read(String file) {
         return Checkout.read(Checkout.root().resolve(file));
+    }
+
+    /** The page keeps its labels and explanations. A new metric gets its help text, after the metric that precedes it in the catalogue. */
+    @Test
+    void theMetricsPageIsCurrent() throws IOException {
+        String catalogue = read("broker/src/main/resources/io/kagami/broker/metrics/metric-help.properties");
+        Properties help = new Properties();
+        help.load(new StringReader(catalogue));
+        GeneratedPage.assertCurrent("docs/reference/metrics.md", page -> {
+            List<String> lines = new ArrayList<>(page.lines().toList());
+            lines.removeIf(line -> !metricOf(line).isEmpty() && !help.containsKey(metricOf(line)));
+            List<String> listed = new ArrayList<>(
+                    lines.stream().map(MonitoringFilesTest::metricOf).toList());
+            int previous = lines.indexOf("|---|---|");
+            for (String name : matches(catalogue, "(?m)^(kagami_\\w+)=")) {
+                if (!listed.contains(name)) {
+                    listed.add(previous + 1, name);
+                    lines.add(previous + 1, "| `" + name + "` | " + help.getProperty(name) + " |");
+                }
+                previous = listed.indexOf(name);
+            }
+            return String.join("\n", lines) + "\n";
+        });
+    }
+
+    /** Empty if the line is not the row of a metric. */
+    private static String metricOf(String line) {
+        return String.join("", matches(line, "^\\| `(kagami_\\w+)"));
+    }
+
+    /** The page keeps its explanations. A new alert gets its summary. */
+    @Test
+    void theTableOfAlertsIsCurrent() throws IOException {
+        String header = "| Alert | Fires when | For | Severity |";
+        GeneratedPage.assertCurrent("docs/operate/monitor.md", page -> {
+            Map<String, String> explanations = GeneratedPage.rows(page, header).stream()
+                    .collect(Collectors.toMap(row -> row.get(0), row -> row.get(1)));
+            List<List<String>> rows = new ArrayList<>();
+            for (String rule : matches(read("docker/alerts.yml"), "(?s)(- alert: .*?)(?=- alert: |\\z)")) {
+                String name = "`" + field(rule, "- alert") + "`";
+                String summary = field(rule, "summary").replaceAll("\\{\\{ \\$(?:labels\\.)?(\\w+).*?}}", "{$1}");
+                rows.add(List.of(
+                        name, explanations.getOrDefault(name, summary), field(rule, "for"), field(rule, "severity")));
+            }
+            return GeneratedPage.withRows(page, header, rows);
+        });
+    }
+
+    private static String field(String rule, String name) {
+        return String.join("", matches(rule, "(?m)^ *" + name + ": \"?(.*?)\"?$"));
     }
 
     @Test

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -14,6 +17,8 @@ import org.junit.jupiter.api.Test;
 /** Checks the catalogue against its callers and the manual. */
 class CatalogueTest {
     private static final Pattern CALL = Pattern.compile("StatusCode\\s*\\.([A-Z_]+)\\s*\\.of\\(");
+    private static final Pattern HEADING_OR_CODE = Pattern.compile("(?m)^    (?:// (.+)|([A-Z][A-Z_0-9]+)\\()");
+    private static final Pattern COMMENTED_KIND = Pattern.compile("/\\*\\* (.+) \\*/\\s+([A-Z_]+)[,;]");
     private static final Pattern STRING = Pattern.compile("\"(?:[^\"\\\\\\n]|\\\\.)*+\"");
 
     /** The compiler cannot count the values, and many causes are too rare for a test of their own. */
@@ -46,14 +51,57 @@ class CatalogueTest {
         return count;
     }
 
+    /** With {@code -Dkagami.docs.update=true} it rewrites the tables first. Each comment between the codes names a heading of the page. */
     @Test
-    void theManualListsEveryCodeWithItsCauseAndRemedy() throws IOException {
-        List<String> page = Files.readAllLines(Path.of("..", "docs", "reference", "status-codes.md"));
+    void theManualListsEveryCodeWithItsCauseAndRemedyAndEveryFindingKind() throws IOException {
+        Path page = Path.of("..", "docs", "reference", "status-codes.md");
+        Map<String, List<String>> tables = tables();
+        List<String> current = new ArrayList<>();
+        String heading = "";
+        for (String line : Files.readAllLines(page)) {
+            heading = line.startsWith("## ") ? line.substring("## ".length()) : heading;
+            if (!line.startsWith("| `")) {
+                current.add(line);
+            }
+            if (line.startsWith("|---") && tables.containsKey(heading)) {
+                current.addAll(tables.remove(heading));
+            }
+        }
+        assertThat(tables.keySet()).as("headings without a table in the page").isEmpty();
+        if (Boolean.getBoolean("kagami.docs.update")) {
+            Files.write(page, current);
+        }
 
-        assertThat(page)
+        assertThat(Files.readAllLines(page))
+                .as("regenerate with -Dkagami.docs.update=true")
+                .containsExactlyElementsOf(current)
                 .filteredOn(line -> line.startsWith("| `"))
-                .containsExactlyElementsOf(
-                        Stream.of(StatusCode.values()).map(CatalogueTest::row).toList());
+                .hasSize(StatusCode.values().length + FindingKind.values().length);
+    }
+
+    /** The rows under each heading. */
+    private static Map<String, List<String>> tables() throws IOException {
+        Map<String, List<String>> tables = new HashMap<>();
+        String heading = "";
+        for (MatchResult match : matches(HEADING_OR_CODE, "StatusCode.java")) {
+            if (match.group(1) != null) {
+                heading = match.group(1);
+            } else {
+                tables.computeIfAbsent(heading, key -> new ArrayList<>()).add(row(StatusCode.valueOf(match.group(2))));
+            }
+        }
+        tables.put(
+                "Finding kinds",
+                matches(COMMENTED_KIND, "FindingKind.java").stream()
+                        .map(kind -> "| `" + kind.group(2) + "` | " + kind.group(1) + " |")
+                        .toList());
+        return tables;
+    }
+
+    private static List<MatchResult> matches(Pattern pattern, String file) throws IOException {
+        return pattern.matcher(Files.readString(Path.of("src/main/java/io/kagami/protocol/status", file)))
+                .results()
+                .toList();
     }
 
     private static String row(StatusCode code) {
