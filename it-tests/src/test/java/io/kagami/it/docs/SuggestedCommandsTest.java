@@ -1,0 +1,129 @@
+package io.kagami.it.docs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.it.docs.Suggestion.Form;
+import io.kagami.it.support.Checkout;
+import io.kagami.protocol.status.Remedy;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
+
+/** Every {@code kagami} command that the product or its manual suggests exists and parses. */
+class SuggestedCommandsTest {
+    private static final SuggestionParser PARSER = new SuggestionParser();
+
+    private static List<String> problems(List<Suggestion> suggestions) {
+        return suggestions.stream()
+                .flatMap(each -> PARSER.problem(each).map(problem -> each + ": " + problem).stream())
+                .toList();
+    }
+
+    private static void assertAllParse(Stream<Path> files, Function<String, List<Suggestion>> finder, int least) {
+        List<String> problems = new ArrayList<>();
+        int count = 0;
+        for (Path file : files.toList()) {
+            String text = Checkout.read(file);
+            if (text.contains("kagami ") || text.contains("suggest")) {
+                List<Suggestion> found = finder.apply(text);
+                count += found.size();
+                problems(found).forEach(problem -> problems.add(Checkout.name(file) + ": " + problem));
+            }
+        }
+        assertThat(problems).isEmpty();
+        assertThat(count).as("commands found").isGreaterThan(least);
+    }
+
+    @Test
+    void theCommandsOfThePagesParse() {
+        assertAllParse(Checkout.files(".md").stream(), Suggestion::inMarkdown, 200);
+    }
+
+    /** This covers the status codes, the remedies, the status page and the help pages. */
+    @Test
+    void theCommandsOfTheMessagesParse() {
+        assertAllParse(
+                Checkout.files(".java").stream()
+                        .filter(file -> Checkout.name(file).contains("/src/main/")),
+                Suggestion::inJava,
+                200);
+    }
+
+    @Test
+    void theCommandsOfTheAlertsAndTheDashboardParse() {
+        assertAllParse(
+                Stream.of("docker/alerts.yml", "docker/grafana/dashboards/kagami.json")
+                        .map(Checkout.root()::resolve),
+                Suggestion::inProse,
+                10);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"prod, orders", "-prod, pay.eu", "prod, all", "prod, -orders"})
+    void theCommandOfEachRemedyParses(String mirror, String topic) {
+        List<Suggestion> commands = Stream.of(Remedy.values())
+                .flatMap(remedy -> Suggestion.inShell(Form.LINE, remedy.command(mirror, topic)).stream())
+                .toList();
+        assertThat(commands).hasSizeGreaterThan(15);
+        assertThat(problems(commands)).isEmpty();
+    }
+
+    /** The launcher sends these commands to the broker module, and the model only describes them. */
+    @ParameterizedTest
+    @CsvSource({
+        "server, ServerArguments",
+        "storage adopt, adopt/AdoptArguments",
+        "storage add-scram, AddScramCommand",
+        "storage free, disk/FreeSpaceCommand",
+        "storage recover, recover/RecoverCommand"
+    })
+    void theBrokerDeclaresEachOptionThatTheModelHasForIt(String path, String parser) {
+        CommandLine command = PARSER.root();
+        for (String name : path.split(" ", -1)) {
+            command = command.getSubcommands().get(name);
+        }
+        assertThat(Checkout.read(Checkout.root().resolve("broker/src/main/java/io/kagami/broker/" + parser + ".java")))
+                .contains(command.getCommandSpec().options().stream()
+                        .filter(option -> !option.usageHelp() && !option.versionHelp())
+                        .map(option -> '"' + option.longestName() + '"')
+                        .toList());
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "`kagami mirror list`",
+                "`kagami mirrors halt`",
+                "`kagami mirrors resume --recopy`",
+                "`kagami mirrors create NAME --mirror-config`",
+                "`kagami storage adopt DIR`",
+                "```sh\nkagami mirrors receipt\n```",
+                "```sh\nbin/kagami mirrors describe prod \\\n  --wach | less\n```",
+                "```text\nNext: kagami mirrors receipt prod --all-of-it\n```"
+            })
+    void aWrongCommandInAPageIsFound(String page) {
+        assertThat(problems(Suggestion.inMarkdown(page))).hasSize(1);
+    }
+
+    @ParameterizedTest
+    @ValueSource(
+            strings = {
+                "f(\"Use kagami mirrors halt to end it\");",
+                "f(\"Use kagami mirrors pause with --recopy\");",
+                "f(\"Run `kagami ledger< --mirrors {mirror}>`\");",
+                "f(\"Run kagami mirrors \" + \"wait \" + mirror + \".\");",
+                "f(\"Run kagami mirrors receipt \" + mirror + \" --wach\");",
+                "f(\"<code>kagami mirrors make</code>\");",
+                "f(connection.suggest(\"storage scrub --state\"));"
+            })
+    void aWrongCommandInAMessageIsFound(String source) {
+        assertThat(problems(Suggestion.inJava(source))).hasSize(1);
+    }
+}
