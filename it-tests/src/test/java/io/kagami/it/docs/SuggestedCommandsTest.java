@@ -121,6 +121,7 @@ class SuggestedCommandsTest {
                 "f(\"Run kagami mirrors \" + \"wait \" + mirror + \".\");",
                 "f(\"Run kagami mirrors receipt \" + mirror + \" --wach\");",
                 "f(\"<code>kagami mirrors make</code>\");",
+                "f(suggest(\"ledger\", names, options));",
                 "f(connection.suggest(\"storage scrub --state\"));"
             })
     void aWrongCommandInAMessageIsFound(String source) {

@@ -84,7 +84,9 @@ record Suggestion(Form form, List<String> words) {
                 text.setLength(0);
             }
             if (between.contains("suggest") && SUGGEST_CALL.matcher(between).find() && !literal.startsWith("kagami")) {
-                text.append("kagami ");
+                // One word before further arguments is a subcommand of mirrors.
+                boolean subcommand = literal.matches("[a-z]+") && source.startsWith(",", token.end());
+                text.append(subcommand ? "kagami mirrors " : "kagami ");
             }
             text.append(literal.replace("\\n", "\n").replace("\\\"", "\""));
             end = token.end();
