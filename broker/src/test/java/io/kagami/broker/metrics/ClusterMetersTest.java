@@ -184,7 +184,7 @@ class ClusterMetersTest {
                         "metadata cannot change: No leader.",
                         "partitions without a leader: lone-0, lone-1, lone-2, lone-3, lone-4 and 2 more",
                         "these partitions are waiting for a node. Start node 3, which may have records that the running replicas lack. If that is"
-                                + " impossible, kafka-leader-election.sh --election-type unclean elects a running replica and loses those records",
+                                + " impossible, `kagami topics elect --type unclean` elects a running replica and loses those records",
                         "partitions below min.insync.replicas: two-0",
                         "topics with only one replica: growing, lone");
     }

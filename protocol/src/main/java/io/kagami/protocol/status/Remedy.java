@@ -65,7 +65,7 @@ public enum Remedy {
     CHECK_SOURCE_DEFAULT("Check that the source also sets allow.everyone.if.no.acl.found"),
     CHECK_SUPER_USERS("Check that they are also the source's"),
     UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with kagami acls"),
-    CREATE_CREDENTIALS("Create them with kafka-configs"),
+    CREATE_CREDENTIALS("Create them with kagami users create"),
     AWAIT_REPAIR(
             "The repair is automatic. If it waits for a node, start it, reassign the partition without it, or repeat a blocked failover with --force."
                     + " If it waits for the source, start that or fail over"),

@@ -55,7 +55,7 @@ public record Leaderless(SortedSet<Integer> down, SortedSet<Integer> offline) {
             return "";
         }
         return String.join(" ", steps) + " If that is impossible,"
-                + " kafka-leader-election.sh --election-type unclean elects a running replica and loses those records";
+                + " `kagami topics elect --type unclean` elects a running replica and loses those records";
     }
 
     public static String nodes(Collection<Integer> ids) {

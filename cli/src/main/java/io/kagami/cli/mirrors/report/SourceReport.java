@@ -22,10 +22,6 @@ import java.util.stream.Stream;
 
 /** What a mirror finds on its source right after it was created or altered: the connection, and what each pattern matches. */
 public record SourceReport(String status, MirrorHealth health, List<PatternMatch> matches, List<String> warnings) {
-    public static SourceReport of(Wire wire, String mirror) {
-        return of(wire, mirror, arguments -> "kagami " + arguments);
-    }
-
     /**
      * The change is stored already, so a failed check is a warning.
      *
