@@ -332,7 +332,7 @@ public final class Syncs {
     }
 
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */
-    public List<String> differences(String topic) {
+    public List<Notice> differences(String topic) {
         List<Notice> differences = new ArrayList<>(configSync.differences(topic));
         differences.addAll(comparison.differences(List.of(topic), row -> true));
         differences.addAll(groupSync.differences(topic));
@@ -341,7 +341,7 @@ public final class Syncs {
         differences.addAll(clamp.differences(topic));
         differences.addAll(groupsAtStop.differences(topic));
         differences.addAll(acls.differences());
-        return differences.stream().map(Notice::text).toList();
+        return differences;
     }
 
     /** Describes config changes that are held until an operator accepts them. */

@@ -7,6 +7,8 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.stop.ReceiptText;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StopForecast;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;
 import java.util.Map;
@@ -82,8 +84,14 @@ class KnownLossTest {
             world.await("the shutdown", world.world.node(1).stop()::isDone);
             world.source.stopAll();
             world.restartAll();
-            assertThat(Stops.result(ok(world.operator.stop("t1", Permit.DRY_RUN)), "t1")
-                            .errorMessage())
+            var preview = ok(world.operator.stop("t1", Permit.DRY_RUN));
+            assertThat(preview.notices()).anyMatch(notice -> notice.is(StatusCode.STOP_WITHOUT_SOURCE));
+            StopForecast forecast =
+                    StopForecast.of(Stops.result(preview, "t1").causes().get(0)).orElseThrow();
+            assertThat(forecast.loss().exact()).isFalse();
+            assertThat(forecast.loss().records())
+                    .isEqualTo(log.end - world.log("t1", 0).end());
+            assertThat(Stops.result(preview, "t1").errorMessage())
                     .contains(ReceiptText.atLeast(log.end - world.log("t1", 0).end()));
             assertThat(loss(world, "t1").records()).isPositive();
         });

@@ -28,6 +28,7 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.sync.GroupComparison.Row;
 import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -409,7 +410,7 @@ public final class Receipts {
                 topic.role().lastStop().forced(),
                 partitions,
                 groups.rows(),
-                differences(topic, starts, defects),
+                differences(topic, starts, defects, notice -> true),
                 groups.omitted(),
                 offsetsAgeMs(List.of(topic)),
                 false);
@@ -439,14 +440,21 @@ public final class Receipts {
         return lags.recall(statuses);
     }
 
-    /** What a receipt written now would name. */
-    List<String> differences(LocalTopic topic, StartOffsets starts, List<String> defects) {
+    /**
+     * What a receipt written now would name.
+     *
+     * @param synced selects among the differences that the syncs report
+     */
+    List<String> differences(LocalTopic topic, StartOffsets starts, List<String> defects, Predicate<Notice> synced) {
         List<String> differences = new ArrayList<>(defects);
         if (!starts.isEmpty()) {
             differences.add(starts.summary(mirror.compacted(topic.name())));
         }
         differences.addAll(notRestored(topic));
-        differences.addAll(syncs.differences(topic.name()));
+        syncs.differences(topic.name()).stream()
+                .filter(synced)
+                .map(Notice::text)
+                .forEach(differences::add);
         int partitions = source.partitions(topic.name());
         if (partitions > topic.partitions()) {
             differences.add(

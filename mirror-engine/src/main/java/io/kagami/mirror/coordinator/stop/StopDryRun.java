@@ -26,23 +26,29 @@ import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StopForecast;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Reports what one stop command would do. Used on the mirror's loop only. */
 final class StopDryRun {
     /** How long to wait for the source, which a stop does not need. */
     private static final long SOURCE_TIMEOUT_MS = 3_000;
+
+    /** The same for a failover while the source is known to be unreachable. It may have just returned. */
+    private static final long OUTAGE_TIMEOUT_MS = 500;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -111,7 +117,10 @@ final class StopDryRun {
 
     private void readSource() {
         TopicSelection selection = stop.selection();
-        mirror.executor().after(SOURCE_TIMEOUT_MS, this::onUnreachable);
+        mirror.executor()
+                .after(
+                        source.isReachable() || stop.drains() ? SOURCE_TIMEOUT_MS : OUTAGE_TIMEOUT_MS,
+                        this::onUnreachable);
         syncs.groupsAtStop().refresh(selection.names(), () -> listed.complete(null));
         source.metadata(
                 stop.request().hasPatterns() ? null : selection.names(),
@@ -123,7 +132,12 @@ final class StopDryRun {
     private void onUnreachable() {
         listed.complete(null);
         if (!reporting) {
-            stop.warn("the source did not respond; a stop works without it, a drain does not");
+            Notice state = source.state();
+            stop.operation()
+                    .warn(StatusCode.STOP_WITHOUT_SOURCE
+                            .of()
+                            .with("since", state.values().get("since"))
+                            .with("source", state.is(StatusCode.CONNECTED) ? null : state.text()));
             report(Map.of(), Optional.empty());
         }
     }
@@ -150,7 +164,7 @@ final class StopDryRun {
                                     ForwardReport forwarded = reports.get(topic.name());
                                     stop.add(result(
                                             topic.name(),
-                                            forecast(topic, known, ends),
+                                            forecast(topic, known, ends, metadata.isPresent()),
                                             forwarded,
                                             stop.drains()
                                                     ? obstacles(
@@ -187,15 +201,12 @@ final class StopDryRun {
     }
 
     /** The CLI prints a result's causes instead of its message, so they include the forecast. */
-    private static TopicResult result(String topic, String forecast, ForwardReport forwarded, Set<String> obstacles) {
-        if (forwarded == null && obstacles.isEmpty()) {
-            return new TopicResult(topic, Errors.NONE.code(), forecast);
-        }
+    private static TopicResult result(String topic, Notice forecast, ForwardReport forwarded, Set<String> obstacles) {
         List<Notice> causes = new ArrayList<>();
         if (!obstacles.isEmpty()) {
             causes.add(StatusCode.DRAIN_BLOCKED.of(Texts.some(List.copyOf(obstacles))));
         }
-        causes.add(StatusCode.STOP_FORECAST.of(forecast));
+        causes.add(forecast);
         if (forwarded != null) {
             causes.add(StatusCode.FORWARD_ENDS.of());
             causes.addAll(forwarded.notes());
@@ -221,25 +232,41 @@ final class StopDryRun {
         return obstacles;
     }
 
-    private String forecast(LocalTopic topic, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends) {
+    private Notice forecast(
+            LocalTopic topic, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends, boolean responded) {
         boolean drain = stop.drains();
         List<PartitionStatus> parts = statuses.of(topic.name());
-        LongSummaryStatistics lags = parts.stream()
-                .mapToLong(
-                        part -> lag(part, ends.get(SourceKey.of(topic, part.id().partition()))))
-                .summaryStatistics();
+        List<Long> lags = parts.stream()
+                .map(part -> lag(part, ends.get(SourceKey.of(topic, part.id().partition()))))
+                .toList();
+        boolean complete = parts.size() >= topic.partitions();
+        boolean exact = complete && lags.stream().allMatch(lag -> lag >= 0);
+        long lag = lags.stream().mapToLong(each -> Math.max(0, each)).sum();
+        FailoverLoss known = FailoverLosses.of(
+                parts, mirror::handedOverOffset, mirror.executor().nowMs());
         List<String> facts = new ArrayList<>();
         facts.add((drain ? "would become writable once it is drained; " : "would become writable; ")
-                + (lags.getMin() < 0 || parts.size() < topic.partitions()
-                        ? "its lag is unknown"
-                                + ReceiptText.atLeast(FailoverLosses.of(
-                                                parts,
-                                                mirror::handedOverOffset,
-                                                mirror.executor().nowMs())
-                                        .records())
-                        : "its lag is " + lags.getSum()));
+                + (exact ? "its lag is " + lag : "its lag is unknown" + ReceiptText.atLeast(known.records())));
+        Map<String, String> findings = partitionFindings(parts);
+        facts.addAll(findings.values());
+        Long offsetsAgeMs = receipts.offsetsAgeMs(List.of(topic));
+        if (offsetsAgeMs != null && !drain) {
+            facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
+        }
+        differences(topic, statuses, notice -> true).ifPresent(facts::add);
+        differences(topic, statuses, notice -> responded || !notice.is(StatusCode.OFFSETS_OUTDATED))
+                .ifPresent(text -> findings.put("differences", text));
+        FailoverLoss loss =
+                new FailoverLoss(-1, false, Math.max(lag, known.records()), exact, complete ? known.windowMs() : -1, 0);
+        return new StopForecast(topic.partitions(), loss, offsetsAgeMs, findings).toNotice(String.join("; ", facts));
+    }
+
+    private Map<String, String> partitionFindings(List<PartitionStatus> parts) {
+        boolean drain = stop.drains();
+        Map<String, String> findings = new LinkedHashMap<>();
         if (parts.stream().anyMatch(part -> part.openTransaction() >= 0)) {
-            facts.add(drain ? "open transactions must end first" : "open transactions would be aborted");
+            findings.put(
+                    "transactions", drain ? "open transactions must end first" : "open transactions would be aborted");
         }
         long retained = parts.stream()
                 .mapToLong(part -> Math.max(
@@ -248,27 +275,31 @@ final class StopDryRun {
                                 - Math.max(0, part.fetch().mirroredEnd())))
                 .sum();
         if (retained > 0 && !drain) {
-            facts.add(retained
-                    + " handed-over offsets that are not copied back would be restored from this cluster's disks");
+            findings.put(
+                    "retained",
+                    retained
+                            + " handed-over offsets that are not copied back would be restored from this cluster's disks");
         }
         List<String> failed = parts.stream()
                 .filter(part -> part.phase() == Phase.FAILED)
                 .map(part -> String.valueOf(part.id().partition()))
                 .toList();
         if (!failed.isEmpty()) {
-            facts.add("partition " + Texts.some(failed) + " is FAILED");
+            findings.put("failed", "partition " + Texts.some(failed) + " is FAILED");
         }
-        Long offsetsAgeMs = receipts.offsetsAgeMs(List.of(topic));
-        if (offsetsAgeMs != null && !drain) {
-            facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
-        }
+        return findings;
+    }
+
+    private Optional<String> differences(LocalTopic topic, StatusSnapshot statuses, Predicate<Notice> synced) {
         List<String> differences = receipts.differences(
-                topic, LeftOutRanges.of(mirror, topic, parts), defects.differences(topic.name(), statuses));
-        if (!differences.isEmpty()) {
-            facts.add("as of the last sync" + (drain ? " (a drain syncs again)" : "") + ": "
-                    + String.join("; ", differences));
-        }
-        return String.join("; ", facts);
+                topic,
+                LeftOutRanges.of(mirror, topic, statuses.of(topic.name())),
+                defects.differences(topic.name(), statuses),
+                synced);
+        return differences.isEmpty()
+                ? Optional.empty()
+                : Optional.of("as of the last sync" + (stop.drains() ? " (a drain syncs again)" : "") + ": "
+                        + String.join("; ", differences));
     }
 
     /** Negative if it is not known. */
