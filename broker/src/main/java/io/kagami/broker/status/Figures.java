@@ -2,6 +2,7 @@ package io.kagami.broker.status;
 
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Lag;
+import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.List;
 import java.util.Locale;
@@ -52,8 +53,7 @@ final class Figures {
 
     /** For an upper bound, which rounding must not lower. */
     static String durationRoundedUp(long ms) {
-        long unit = ms <= 120_000 ? 1000 : ms <= 7_200_000 ? 60_000 : 3_600_000;
-        return duration(Math.max(1, (ms + unit - 1) / unit) * unit);
+        return LossText.durationRoundedUp(ms);
     }
 
     /** Without a current measurement, the time since the destination last had every record is an upper bound. */

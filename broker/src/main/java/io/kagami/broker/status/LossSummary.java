@@ -3,6 +3,7 @@ package io.kagami.broker.status;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
 import java.time.Instant;
@@ -47,7 +48,7 @@ record LossSummary(String headline, String detail, Severity severity, String com
                         ? " The age of the group offsets is unknown."
                         : " Group offsets are up to " + Figures.durationRoundedUp(ageMs) + " old.";
         return new LossSummary(
-                "A failover now would lose " + amount(loss),
+                "A failover now would lose " + LossText.amount(loss),
                 "This covers " + Figures.counted(topics.size(), "mirrored topic") + "." + evidence(loss, "ago")
                         + offsets,
                 loss.exact() ? (loss.records() == 0 ? Severity.OK : Severity.INACTIVE) : Severity.WARNING,
@@ -74,7 +75,7 @@ record LossSummary(String headline, String detail, Severity severity, String com
         boolean written = mirror.health().notes().stream().anyMatch(note -> note.is(StatusCode.SOURCE_WRITTEN));
         return new LossSummary(
                 (loss.drained() ? "The drain lost " : "The failover lost ")
-                        + amount(loss)
+                        + LossText.amount(loss)
                         + (written ? ", but the source has received more since" : ""),
                 count + " failed over " + (first.equals(last) ? "at " : "between " + first + " and ") + last + "."
                         + (loss.drained() && loss.exact()
@@ -84,15 +85,6 @@ record LossSummary(String headline, String detail, Severity severity, String com
                         + (loss.aborted() == 0 ? "" : " Open transactions were aborted."),
                 loss.exact() && loss.records() == 0 && loss.aborted() == 0 && !written ? Severity.OK : Severity.WARNING,
                 command);
-    }
-
-    private static String amount(FailoverLoss loss) {
-        if (loss.exact()) {
-            return loss.records() == 0 ? "no records" : Figures.counted(loss.records(), "record");
-        }
-        return loss.windowMs() < 0
-                ? "an unknown number of records"
-                : "at most the last " + Figures.durationRoundedUp(loss.windowMs()) + " of writes";
     }
 
     private static String evidence(FailoverLoss loss, String relativeTo) {

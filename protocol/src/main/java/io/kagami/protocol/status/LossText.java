@@ -1,0 +1,30 @@
+package io.kagami.protocol.status;
+
+import java.util.Locale;
+
+/** The words for a {@link FailoverLoss}, which the status page and the CLI share. */
+public final class LossText {
+    private LossText() {}
+
+    /** The loss if it is exact, and otherwise its upper bound. */
+    public static String amount(FailoverLoss loss) {
+        if (loss.exact()) {
+            return loss.records() == 0
+                    ? "no records"
+                    : String.format(Locale.ROOT, "%,d record%s", loss.records(), loss.records() == 1 ? "" : "s");
+        }
+        return loss.windowMs() < 0
+                ? "an unknown number of records"
+                : "at most the last " + durationRoundedUp(loss.windowMs()) + " of writes";
+    }
+
+    /** For an upper bound, which rounding must not lower. */
+    public static String durationRoundedUp(long ms) {
+        long seconds = Math.max(1, (ms + 999) / 1000);
+        long minutes = (seconds + 59) / 60;
+        if (seconds < 120) {
+            return seconds + " s";
+        }
+        return minutes < 120 ? minutes + " min" : String.format(Locale.ROOT, "%,d h", (minutes + 59) / 60);
+    }
+}
