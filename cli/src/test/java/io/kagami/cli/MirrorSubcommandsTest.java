@@ -224,7 +224,7 @@ class MirrorSubcommandsTest {
         shell.cluster.answers.put(
                 PrivateApi.READ_MIRROR_LEDGER, new ReadMirrorLedgerResponse((short) 0, null, receipts, -1, List.of()));
         shell.live = true;
-        assertThat(run("receipt m")).as(shell::err).isZero();
+        assertThat(run("receipt m --verbose")).as(shell::err).isZero();
         assertThat(shell.out())
                 .containsSubsequence("1275+", "t50", "t49", "50.0 s")
                 .containsOnlyOnce("no ACLs");
@@ -243,8 +243,10 @@ class MirrorSubcommandsTest {
                 PrivateApi.READ_MIRROR_LEDGER,
                 new ReadMirrorLedgerResponse((short) 0, null, List.of(receipt), -1, List.of()));
         shell.live = true;
-        assertThat(run("receipt m")).as(shell::err).isZero();
+        assertThat(run("receipt m --verbose")).as(shell::err).isZero();
         assertThat(shell.out()).containsPattern("(?m)^t +\\? +\\? +0$");
+        assertThat(run("receipt m")).isZero();
+        assertThat(shell.out()).containsPattern("Records lost +unknown\n");
     }
 
     @Test

@@ -325,7 +325,7 @@ class MirrorsCommandTest {
         shell.cluster.answers.put(
                 PrivateApi.STOP_MIRROR_TOPICS,
                 new MirrorResponse((short) 0, null, List.of(new TopicResult("orders", (short) 0, "equal")), List.of()));
-        assertThat(shell.run("mirrors", "--stop", "--mirror", "a-to-b", "--topics", "orders", "--drain"))
+        assertThat(shell.run("mirrors", "--stop", "--mirror", "a-to-b", "--topics", "orders", "--drain", "--verbose"))
                 .isZero();
         assertThat(shell.err()).startsWith("Waiting for lag 0 and the end of direct writes to the source");
         if (!terminal) {

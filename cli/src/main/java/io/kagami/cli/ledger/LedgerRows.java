@@ -94,6 +94,23 @@ public final class LedgerRows {
         return table;
     }
 
+    /** As {@link #receipts}, but narrow enough for a terminal. */
+    static Table offsets(Collection<Map<String, Object>> receipts) {
+        Table table = new Table("PARTITION", "MIRRORED-TO", "END-OFFSET", "SOURCE-END", "BEHIND", "ABORTED");
+        for (Map<String, Object> receipt : receipts) {
+            for (Map<?, ?> partition : objects(receipt.get("partitions"))) {
+                table.row(
+                        text(receipt.get("topic")) + "-" + text(partition.get("partition")),
+                        number(partition.get("lastMirroredOffset")),
+                        number(partition.get("endOffset")),
+                        number(partition.get("sourceEndOffset")),
+                        atLeast(partition, "recordsBehind"),
+                        objects(partition.get("aborted")).size());
+            }
+        }
+        return table;
+    }
+
     /** Empty if the mirror synced no groups, or an earlier release wrote the receipt. */
     public static Optional<String> offsetsAge(Map<String, Object> receipt) {
         return Optional.ofNullable((Long) receipt.get("offsetsAgeMs"))

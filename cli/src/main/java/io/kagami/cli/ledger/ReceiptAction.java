@@ -14,7 +14,6 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -31,6 +30,10 @@ import picocli.CommandLine.Parameters;
         },
         footer = {"  kagami mirrors receipt prod", "  kagami mirrors receipt prod --topics orders --json"})
 public final class ReceiptAction extends MirrorAction {
+    private static final String OFFSETS_LEGEND =
+            "MIRRORED-TO is the offset after the last mirrored record. END-OFFSET also"
+                    + " includes the control records written at failover.";
+
     @Parameters(index = "0", paramLabel = MIRROR_LABEL)
     private String mirror;
 
@@ -53,8 +56,7 @@ public final class ReceiptAction extends MirrorAction {
     }
 
     private int receipt(Wire wire, Predicate<String> shown) {
-        Map<String, Map<String, Object>> last = new TreeMap<>();
-        new Ledger(wire).receipts(mirror, shown, receipt -> last.put(String.valueOf(receipt.get("topic")), receipt));
+        Map<String, Map<String, Object>> last = ReceiptSummary.latest(wire, mirror, shown);
         if (json) {
             printJson(List.copyOf(last.values()));
         } else if (last.isEmpty()) {
@@ -86,8 +88,20 @@ public final class ReceiptAction extends MirrorAction {
     }
 
     private void printFailovers(Map<String, Map<String, Object>> last) {
-        if (screen.live() && !byPartition) {
-            print(ReceiptSummary.lines(screen, mirror, last));
+        String offsets = suggest("receipt", List.of(mirror), given("--topics", "--exclude") + " --by-partition");
+        if (isConcise() && byPartition) {
+            print(new ReceiptSummary(last).answer(screen).lines(0));
+            print(List.of(""));
+            print(LedgerRows.offsets(last.values()).lines());
+            printNote(OFFSETS_LEGEND + " A + means that the source may have had more records.");
+        } else if (isConcise()) {
+            print(new ReceiptSummary(last)
+                    .answer(screen)
+                    .next("For the offsets", offsets)
+                    .lines(0));
+        } else if (screen.live() && !byPartition) {
+            print(new ReceiptSummary(last).lines(screen));
+            print(List.of("For offsets, run: " + offsets));
         } else {
             print(LedgerRows.receipts(last.values()).lines());
             last.forEach((topic, receipt) -> {
@@ -99,9 +113,7 @@ public final class ReceiptAction extends MirrorAction {
                             text -> screen.out().println(Printable.text(topic + " differs from the source: " + text)));
                 }
             });
-            screen.err()
-                    .println("MIRRORED-TO is the offset after the last mirrored record. END-OFFSET also"
-                            + " includes the control records written at failover.");
+            printNote(OFFSETS_LEGEND);
         }
     }
 

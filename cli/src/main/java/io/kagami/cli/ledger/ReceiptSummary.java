@@ -1,60 +1,106 @@
 package io.kagami.cli.ledger;
 
+import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.LossTable;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
-import io.kagami.protocol.status.CommandText;
+import io.kagami.cli.wire.Ledger;
+import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.status.FailoverLoss;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 
-/** The receipts of a mirror for a terminal: the total loss, the largest losses, and each difference once. */
-final class ReceiptSummary {
-    private ReceiptSummary() {}
+/** The failover receipts of a mirror for a terminal: the total loss, the largest losses, and each difference once. */
+public final class ReceiptSummary {
+    private record Note(String kind, String topic, String text) {}
 
-    static List<String> lines(Screen screen, String mirror, Map<String, Map<String, Object>> receipts) {
-        Map<String, FailoverLoss> losses = new LinkedHashMap<>();
-        TopicNotes notes = new TopicNotes();
-        LongSummaryStatistics times = new LongSummaryStatistics();
-        LongSummaryStatistics ages = new LongSummaryStatistics();
+    private final Map<String, FailoverLoss> losses = new LinkedHashMap<>();
+    private final List<Note> notes = new ArrayList<>();
+    private final LongSummaryStatistics times = new LongSummaryStatistics();
+    private final List<Long> agesMs = new ArrayList<>();
+
+    /** @param receipts by topic; not empty */
+    public ReceiptSummary(Map<String, Map<String, Object>> receipts) {
         receipts.forEach((topic, receipt) -> {
             List<Map<?, ?>> partitions = LedgerRows.objects(receipt.get("partitions"));
             losses.put(
                     topic,
-                    partitions.stream()
-                            .map(each -> loss(receipt, each))
-                            .reduce(FailoverLoss::plus)
-                            .orElse(FailoverLoss.UNKNOWN));
+                    LossFacts.total(
+                            partitions.stream().map(each -> loss(receipt, each)).toList()));
             partitions.stream()
                     .filter(each -> each.get("remark") != null)
                     .map(each -> each.get("remark").toString())
                     .distinct()
-                    .forEach(remark -> notes.add(topic, remark));
+                    .forEach(remark -> notes.add(new Note("remark", topic, remark)));
             times.accept(number(receipt, "stoppedAtMs"));
             if (receipt.get("offsetsAgeMs") instanceof Long ageMs) {
-                ages.accept(ageMs);
+                agesMs.add(ageMs);
             }
             if (receipt.get("differences") instanceof List<?> differences) {
-                differences.forEach(text -> notes.add(topic, "differs from the source: " + text));
+                differences.forEach(
+                        text -> notes.add(new Note("difference", topic, "differs from the source: " + text)));
             }
         });
+    }
+
+    /** Reads the last receipt of each selected topic. */
+    public static Map<String, Map<String, Object>> latest(Wire wire, String mirror, Predicate<String> topics) {
+        Map<String, Map<String, Object>> last = new TreeMap<>();
+        new Ledger(wire).receipts(mirror, topics, receipt -> last.put(String.valueOf(receipt.get("topic")), receipt));
+        return last;
+    }
+
+    Answer answer(Screen screen) {
+        Answer answer = new Answer(screen)
+                .verdict(Numbers.of(losses.size(), "topic") + " failed over " + (isDrained() ? "in a drain " : "")
+                        + when() + ".");
+        LossFacts.addLoss(answer, losses);
+        addDetails(answer);
+        return answer;
+    }
+
+    /** Adds all but the loss. */
+    public void addDetails(Answer answer) {
+        if (isDrained() && !agesMs.isEmpty()) {
+            answer.fact("Group offsets", "synced by the drain");
+        } else {
+            LossFacts.addOffsets(answer, agesMs.stream());
+        }
+        notes.forEach(note -> answer.findings().add(note.kind(), note.topic(), note.text()));
+    }
+
+    private boolean isDrained() {
+        return losses.values().stream().allMatch(FailoverLoss::drained);
+    }
+
+    private String when() {
         String first = LedgerRows.time(times.getMin());
         String last = LedgerRows.time(times.getMax());
+        return (first.equals(last) ? "at " : "between " + first + " and ") + last;
+    }
+
+    /** The verbose form, with a table of the largest losses. */
+    List<String> lines(Screen screen) {
         List<String> lines = new ArrayList<>();
-        lines.add("Failed over " + (first.equals(last) ? "at " : "between " + first + " and ") + last + ".");
+        lines.add("Failed over " + when() + ".");
         lines.addAll(LossTable.lines(screen, losses));
+        LongSummaryStatistics ages = agesMs.stream().mapToLong(Long::longValue).summaryStatistics();
         if (ages.getCount() > 0) {
             lines.add(
                     ages.getMin() < 0
                             ? "The age of some group offsets is unknown."
                             : "Group offsets were up to " + Numbers.seconds(ages.getMax()) + " old.");
         }
-        notes.lines("  ").forEach(note -> lines.addAll(screen.fit(note)));
-        lines.add("For offsets, run: " + CommandText.of("kagami mirrors receipt {mirror} --by-partition", mirror));
+        TopicNotes byText = new TopicNotes();
+        notes.forEach(note -> byText.add(note.topic(), note.text()));
+        byText.lines("  ").forEach(note -> lines.addAll(screen.fit(note)));
         return lines;
     }
 

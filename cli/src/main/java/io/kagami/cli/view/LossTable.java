@@ -13,7 +13,7 @@ public final class LossTable {
     private static final int NAME_COLUMNS = 36;
 
     /** An unknown loss may be the largest, but a known one can be acted on. */
-    private static final Comparator<FailoverLoss> WORST_FIRST = Comparator.comparingLong(FailoverLoss::records)
+    static final Comparator<FailoverLoss> WORST_FIRST = Comparator.comparingLong(FailoverLoss::records)
             .thenComparing(LossTable::isUnbounded)
             .thenComparingInt(FailoverLoss::aborted)
             .thenComparing(loss -> !loss.exact())

@@ -21,6 +21,8 @@ import java.util.stream.Collectors;
 public final class MirrorSummary {
     private static final int TOPIC_ROWS_MIN = 5;
     private static final int NAME_COLUMNS_MIN = 16;
+    /** The heading, the count of omitted topics and an empty line. */
+    private static final int TABLE_FRAME_ROWS = 3;
 
     private final MirrorDescription mirror;
     /** The worst comes first. */
@@ -124,6 +126,33 @@ public final class MirrorSummary {
                     fitted(screen, mirror.forwards().size() - shown, columns -> forwardRows(screen, shown, columns)));
         }
         return lines;
+    }
+
+    /** The verdict, the totals and the tables, to which the caller adds the cost and the findings. */
+    public Answer answer(Screen screen, boolean withForwards) {
+        Answer answer =
+                new Answer(screen).verdict("Mirror " + mirror.mirror() + " of " + source() + " is " + state() + ".");
+        int partitions = topics.stream().mapToInt(TopicSummary::partitions).sum();
+        answer.fact("Topics", counts() + " (" + Numbers.of(partitions, "partition") + ")");
+        Lag total = TopicSummary.totalRecords(topics);
+        if (total.partitions() > 0 && total.exact() >= 0) {
+            answer.fact("Total lag", lag(total, longestMillis()));
+        }
+        return topics.isEmpty() ? answer : answer.table(rows -> tables(screen, rows, withForwards));
+    }
+
+    private List<String> tables(Screen screen, int rows, boolean withForwards) {
+        int forwarded = withForwards ? mirror.forwards().size() : 0;
+        int forwardsShown = Math.max(1, rows / 2 - TABLE_FRAME_ROWS);
+        List<String> forwards = forwarded == 0
+                ? List.of()
+                : fitted(screen, forwarded - forwardsShown, columns -> forwardRows(screen, forwardsShown, columns));
+        int room = rows - forwards.size() - 1;
+        int shown = topics.size() <= room ? topics.size() : Math.max(1, room - 1);
+        List<String> lines =
+                new ArrayList<>(fitted(screen, topics.size() - shown, columns -> topicRows(screen, shown, columns)));
+        lines.addAll(forwards);
+        return lines.subList(0, lines.size() - 1);
     }
 
     /** @param table its lines, for a width of the names */

@@ -6,6 +6,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,6 +25,26 @@ public final class PlanLines {
     private PlanLines() {}
 
     public static List<String> of(List<TopicResult> topics, String prefix) {
+        return byCode(topics).stream()
+                .flatMap(notices -> lines(notices, prefix).stream())
+                .toList();
+    }
+
+    /** Adds the causes of the topics. A cost that differs between them begins with its total. */
+    public static void addTo(Findings findings, List<TopicResult> topics) {
+        for (Map<Notice, List<String>> byNotice : byCode(topics)) {
+            List<Notice> notices = largestFirst(byNotice);
+            if (byNotice.values().stream().mapToInt(List::size).sum() > 1) {
+                total(notices, byNotice).ifPresent(sum -> findings.add(sum.code(), null, "in total, " + sum.cause()));
+            }
+            for (Notice notice : notices) {
+                String text = notice.text();
+                byNotice.get(notice).forEach(topic -> findings.add(notice.code(), topic, text));
+            }
+        }
+    }
+
+    private static Collection<Map<Notice, List<String>>> byCode(List<TopicResult> topics) {
         Map<String, Map<Notice, List<String>>> byCode = new LinkedHashMap<>();
         for (TopicResult topic : topics) {
             for (Notice notice : topic.causes()) {
@@ -32,17 +53,19 @@ public final class PlanLines {
                         .add(topic.topic());
             }
         }
-        return byCode.values().stream()
-                .flatMap(notices -> lines(notices, prefix).stream())
-                .toList();
+        return byCode.values();
     }
 
     /** The notices with the most offsets come first. */
-    private static List<String> lines(Map<Notice, List<String>> topics, String prefix) {
-        List<Notice> notices = topics.keySet().stream()
+    private static List<Notice> largestFirst(Map<Notice, List<String>> topics) {
+        return topics.keySet().stream()
                 .sorted(Comparator.comparing(notice ->
                         number(notice, "offsets").orElse(BigDecimal.ZERO).negate()))
                 .toList();
+    }
+
+    private static List<String> lines(Map<Notice, List<String>> topics, String prefix) {
+        List<Notice> notices = largestFirst(topics);
         // A summary of one notice would save no line.
         int shown = notices.size() == LINES_PER_CODE + 1 ? notices.size() : LINES_PER_CODE;
         List<String> lines = new ArrayList<>();

@@ -65,15 +65,17 @@ public record Screen(
         return live ? this : plain(err, err);
     }
 
-    /** Escapes text, and on a terminal wraps it at spaces and keeps its indent. Text with a command in backticks stays whole, so that it can be pasted. */
+    /** Escapes text, and on a terminal wraps it at spaces and keeps its indent. A command in backticks stays whole, so that it can be pasted. */
     public List<String> fit(String text) {
-        if (!live || text.indexOf('`') >= 0) {
+        if (!live) {
             return List.of(TerminalText.escape(text));
         }
         String body = text.stripLeading();
         String indent = " ".repeat(text.length() - body.length());
-        List<String> lines = TextFit.wrap(
-                body, Math.max(1, size.get().panelColumns() - 2 * indent.length()), Integer.MAX_VALUE, unicode);
+        int width = Math.max(1, size.get().panelColumns() - 2 * indent.length());
+        List<String> lines = body.indexOf('`') >= 0
+                ? TextFit.wrapWords(body, width)
+                : TextFit.wrap(body, width, Integer.MAX_VALUE, unicode);
         return IntStream.range(0, lines.size())
                 .mapToObj(i -> indent.repeat(i == 0 ? 1 : 2) + lines.get(i))
                 .toList();

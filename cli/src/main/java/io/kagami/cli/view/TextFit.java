@@ -2,9 +2,13 @@ package io.kagami.cli.view;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 
 /** Shortens and wraps text to a number of columns. */
 public final class TextFit {
+    private static final Pattern WORD = Pattern.compile("(?:[^ `]++|`[^`]*+`|`)++");
+
     private TextFit() {}
 
     static String truncate(String text, int width, boolean unicode) {
@@ -29,6 +33,24 @@ public final class TextFit {
             rest = rest.substring(end).stripLeading();
         }
         lines.add(truncate(rest, width, unicode));
+        return lines;
+    }
+
+    /** Escapes control characters and breaks only at spaces outside backticks, so that a path or a command can be pasted. */
+    static List<String> wrapWords(String text, int width) {
+        List<String> lines = new ArrayList<>();
+        String line = "";
+        for (String word : WORD.matcher(TerminalText.escape(text))
+                .results()
+                .map(MatchResult::group)
+                .toList()) {
+            if (!line.isEmpty() && line.length() + 1 + word.length() > width) {
+                lines.add(line);
+                line = "";
+            }
+            line = line.isEmpty() ? word : line + " " + word;
+        }
+        lines.add(line);
         return lines;
     }
 

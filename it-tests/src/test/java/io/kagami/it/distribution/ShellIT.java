@@ -208,7 +208,7 @@ class ShellIT {
                     .awaitText("Source of draining");
             terminal.press("C-c").awaitText("The broker may continue the drain").awaitLine(PROMPT);
             run(terminal, "mirrors --pause --mirror draining --topics busy", "Paused");
-            run(terminal, "mirrors --stop --mirror draining --topics busy --force", "Stopped");
+            run(terminal, "mirrors --stop --mirror draining --topics busy --force", "1 topic is writable");
 
             kagami.pause();
             try {
@@ -248,7 +248,7 @@ class ShellIT {
         UnaryOperator<String> command = words ->
                 inShell ? "mirrors " + words : "kagami mirrors " + words + " --bootstrap-server " + kagami.bootstrap();
         String failover = command.apply("failover " + name + " --topics all");
-        String question = "Proceed with the failover? [y/N]";
+        String question = "Proceed with the failover on cluster ";
         try (Tmux terminal = bash(TestDirs.fresh("confirm-" + name));
                 Operator operator = new Operator(kagami);
                 ScriptedSource origin = ScriptedSource.start(1)) {
@@ -260,16 +260,18 @@ class ShellIT {
                 openShell(terminal);
             }
             for (String no : List.of("Enter", "C-d", "C-c")) {
-                clear(terminal, prompt).enter(failover).awaitLine(question).awaitText(name + ": would become writable");
+                clear(terminal, prompt).enter(failover).awaitText(question).awaitText("becomes writable: " + name);
                 terminal.press(no).awaitText("Nothing was changed").awaitLine(prompt);
                 assertThat(kagami.states(name).values()).containsOnly("MIRRORING");
             }
-            terminal.enter(command.apply("describe prod")).awaitText("Topics: ").awaitLine(prompt);
+            terminal.enter(command.apply("describe prod"))
+                    .awaitText("Total lag")
+                    .awaitLine(prompt);
 
             // The source stops responding, so the drain cannot finish.
             origin.lie((node, api, request, honest) -> null);
             clear(terminal, prompt).enter(command.apply("drain " + name + " --topics all --timeout 10m"));
-            terminal.awaitLine("Proceed with the drain? [y/N]").enter("y").awaitText("Source of " + name);
+            terminal.awaitText("Proceed with the drain on cluster ").enter("y").awaitText("Source of " + name);
             terminal.press("C-c").awaitText("kagami mirrors wait " + name).awaitLine(prompt);
             terminal.enter(command.apply("pause " + name + " --topics all"))
                     .awaitText("Paused")
@@ -279,12 +281,12 @@ class ShellIT {
             try {
                 clear(terminal, prompt)
                         .enter(failover + " --force")
-                        .awaitLine(question)
+                        .awaitText(question)
                         .awaitText("No preview");
             } finally {
                 kagami.resume();
             }
-            terminal.enter("y").awaitText("Stopped 1 topic").awaitLine(prompt);
+            terminal.enter("y").awaitText("1 topic is writable").awaitLine(prompt);
             assertThat(kagami.states(name).values()).containsOnly("STOPPED");
             terminal.enter(command.apply("list " + name))
                     .awaitText("FAILED_OVER")

@@ -6,15 +6,10 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
-import io.kagami.protocol.platform.Tasks;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import picocli.CommandLine.Option;
 
@@ -37,22 +32,18 @@ public final class Confirmation {
         Screen terminal = action.screen.terminal();
         LivePanel panel = new LivePanel(terminal);
         String reason;
-        try (Wire wire = action.connect(PREVIEW_TIME)) {
+        Wire wire = action.connect(PREVIEW_TIME);
+        try (wire) {
             panel.draw(List.of("Preparing the preview, for up to " + limit.toSeconds() + " s. --yes skips it."));
-            return Optional.of(CompletableFuture.supplyAsync(() -> request.apply(wire), Tasks.blocking("preview"))
-                    .get(limit.toMillis(), TimeUnit.MILLISECONDS));
-        } catch (ExecutionException e) {
-            if (e.getCause() instanceof Refused unknown && Wire.isUnsupported(unknown)) {
-                throw unknown;
+            return Optional.of(TimedRead.run(wire, limit, request));
+        } catch (Refused e) {
+            if (Thread.currentThread().isInterrupted()) {
+                throw new Refused("Interrupted. Nothing was changed.", e);
             }
-            reason = e.getCause() instanceof Refused refused
-                    ? refused.getMessage()
-                    : e.getCause().toString();
-        } catch (TimeoutException e) {
-            reason = "The cluster has not responded within " + limit.toSeconds() + " s.";
-        } catch (InterruptedException e) {
-            Thread.currentThread().interrupt();
-            throw new Refused("Interrupted. Nothing was changed.", e);
+            if (Wire.isUnsupported(e)) {
+                throw e;
+            }
+            reason = e.getMessage();
         } finally {
             panel.erase();
         }
@@ -65,6 +56,12 @@ public final class Confirmation {
         PrintWriter terminal = screen.terminal().out();
         terminal.println();
         screen.fit(consequence).forEach(terminal::println);
+        ask(screen, question);
+    }
+
+    /** For a preview that has stated the consequence. */
+    static void ask(Screen screen, String question) {
+        PrintWriter terminal = screen.terminal().out();
         ExitHint.set(() -> terminal.println("\n" + DECLINED));
         String reply = screen.keyboard().readLine(TerminalText.escape(question) + " [y/N] ");
         ExitHint.clear();

@@ -12,10 +12,14 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.function.Function;
+import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
@@ -25,8 +29,13 @@ import picocli.CommandLine.Spec;
 public abstract class MirrorAction implements Callable<Integer> {
     public static final String MIRROR_LABEL = "NAME";
 
+    private static final Duration LOOK_UP_TIME = Duration.ofSeconds(5);
+
     @Option(names = "--json", description = "Print JSON.")
     public boolean json;
+
+    @Option(names = "--verbose", description = "In a terminal, print every detail instead of a summary.")
+    private boolean verbose;
 
     @Mixin
     private ConnectionOptions connection;
@@ -78,12 +87,77 @@ public abstract class MirrorAction implements Callable<Integer> {
         return flagForm && (json || !screen.live());
     }
 
+    /** Whether to print an {@link Answer}. Pipes and JSON always get the details. */
+    protected final boolean isConcise() {
+        return screen.live() && !json && !verbose;
+    }
+
+    /** Ends a question with the cluster that the command would change. */
+    protected final String onCluster(String question) {
+        return question + " on cluster " + target() + "?";
+    }
+
+    /**
+     * A subcommand of {@code mirrors} with this command's connection options.
+     *
+     * @param positionals the mirror's name comes first
+     * @param options each preceded by a space
+     */
+    protected final String suggest(String subcommand, List<String> positionals, String options) {
+        String words = positionals.stream().map(ConnectionOptions::quote).collect(Collectors.joining(" "));
+        return positionals.get(0).startsWith("-")
+                ? suggest("mirrors " + subcommand + options) + " -- " + words
+                : suggest("mirrors " + subcommand + " " + words + options);
+    }
+
+    /** Those of these options that the command line has, for {@link #suggest}. */
+    protected final String given(String... names) {
+        StringBuilder text = new StringBuilder();
+        for (String name : names) {
+            OptionSpec option = spec.commandLine().getParseResult().matchedOption(name);
+            if (option != null && !option.typeInfo().isBoolean()) {
+                option.originalStringValues().forEach(value -> text.append(' ')
+                        .append(name)
+                        .append(value.startsWith("-") ? '=' : ' ')
+                        .append(ConnectionOptions.quote(value)));
+            } else if (option != null && Boolean.TRUE.equals(option.getValue())) {
+                text.append(' ').append(name);
+            }
+        }
+        return text.toString();
+    }
+
+    /** Reads details for an {@link Answer}. Returns empty, and prints the reason, if that fails or takes long. */
+    protected final <T> Optional<T> lookUp(Function<Wire, T> request) {
+        try (Wire wire = connect(Confirmation.PREVIEW_TIME)) {
+            return Optional.of(TimedRead.run(wire, LOOK_UP_TIME, request));
+        } catch (Refused e) {
+            printNote("Warning: some details are unknown. " + e.getMessage());
+            return Optional.empty();
+        }
+    }
+
+    /** Prints to standard error, wrapped in a terminal. */
+    protected final void printNote(String text) {
+        screen.fit(text).forEach(screen.err()::println);
+    }
+
     protected final Wire connect() {
         return connection.connect(clusters);
     }
 
     protected final Wire connect(Duration patience) {
         return connection.connect(clusters, patience);
+    }
+
+    /** A {@code kagami} command with this command's connection options. */
+    public final String suggest(String arguments) {
+        return connection.suggest(arguments);
+    }
+
+    /** The address of the cluster, for a prompt. */
+    public final String target() {
+        return connection.target(clusters);
     }
 
     protected final void require(boolean condition, String otherwise) {

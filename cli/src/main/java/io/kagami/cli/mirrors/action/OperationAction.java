@@ -29,7 +29,8 @@ public abstract class OperationAction extends PreviewedAction {
     @Override
     protected MirrorResponse send(MirrorTopicsRequest request) {
         try (Wire wire = connect(OperationWait.REQUEST_TIMEOUT)) {
-            return new OperationWait(mirror, request.operationId(), this::connect, openView())
+            String id = request.operationId();
+            return new OperationWait(mirror, id, this::connect, openView(), suggest("wait", List.of(mirror, id), ""))
                     .run(wire, api, request, screen.err());
         }
     }

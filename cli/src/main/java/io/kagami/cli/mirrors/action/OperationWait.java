@@ -40,6 +40,7 @@ public final class OperationWait {
 
     private final String mirror;
     private final String id;
+    private final String waitCommand;
     private final Supplier<Wire> connect;
     private final OperationView view;
     private final CompletableFuture<MirrorResponse> result = new CompletableFuture<>();
@@ -54,6 +55,12 @@ public final class OperationWait {
 
     /** @param connect opens the connection for the polls */
     public OperationWait(String mirror, String id, Supplier<Wire> connect, OperationView view) {
+        this(mirror, id, connect, view, CommandText.of("kagami mirrors wait {mirror}", mirror) + " " + id);
+    }
+
+    /** @param waitCommand gets the result if this wait ends without it */
+    public OperationWait(String mirror, String id, Supplier<Wire> connect, OperationView view, String waitCommand) {
+        this.waitCommand = waitCommand;
         this.mirror = mirror;
         this.id = id;
         this.connect = connect;
@@ -176,11 +183,7 @@ public final class OperationWait {
     private String interruption() {
         return dryRun || unsupported
                 ? unfinished("Interrupted.").getMessage()
-                : "Interrupted. The operation may still be running. To get its result:\n  " + waitCommand();
-    }
-
-    private String waitCommand() {
-        return CommandText.of("kagami mirrors wait {mirror}", mirror) + " " + id;
+                : "Interrupted. The operation may still be running. To get its result:\n  " + waitCommand;
     }
 
     private boolean isPendingAfterPause() {
@@ -198,6 +201,6 @@ public final class OperationWait {
         }
         return new Refused(cause
                 + " The command may or may not have been applied, and may still continue. Run it again"
-                + (seen ? ", or get its result with: " + waitCommand() : "."));
+                + (seen ? ", or get its result with: " + waitCommand : "."));
     }
 }

@@ -1,6 +1,8 @@
 package io.kagami.cli.mirrors.action;
 
+import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorError;
@@ -19,6 +21,9 @@ public abstract class PreviewedAction extends TopicsAction {
     /** Enough for a dry run that waits in vain for the source. */
     private static final Duration FAILOVER_PREVIEW_TIME = Duration.ofSeconds(10);
 
+    /** A drain and a handover announce their wait above the result. */
+    private static final int WAIT_ROWS = 2;
+
     @Option(names = "--dry-run", description = "Preview the result and change nothing.")
     public boolean dryRun;
 
@@ -32,8 +37,49 @@ public abstract class PreviewedAction extends TopicsAction {
     /** What the operator must agree to; empty if the command is harmless. */
     protected abstract Optional<String> consequence();
 
+    /** The prompt, without the cluster and the question mark. */
     protected String question() {
-        return "Proceed with the " + spec.name() + "?";
+        return "Proceed with the " + spec.name();
+    }
+
+    /** The screen for a dry run, without the next command. */
+    protected Answer forecast(MirrorResponse response) {
+        return new ChangeScreen(response).forecast(screen, mirror);
+    }
+
+    /** Whether {@link #forecast} makes the {@link #consequence} redundant. */
+    protected boolean statesConsequence(MirrorResponse response) {
+        return false;
+    }
+
+    /** The command that follows a dry run. */
+    protected String afterDryRun(MirrorResponse response) {
+        return repetition();
+    }
+
+    /** The screen for the result. */
+    protected Answer outcome(MirrorResponse response) {
+        return new ChangeScreen(response)
+                .outcome(screen, mirror, verb())
+                .next(suggest("describe", List.of(mirror), ""));
+    }
+
+    /** This command, without {@code --dry-run}, and with its prompt. */
+    protected final String repetition() {
+        return suggest(
+                spec.name(),
+                List.of(mirror),
+                given(
+                        "--topics",
+                        "--exclude",
+                        "--timeout",
+                        "--off",
+                        "--force",
+                        "--recreate",
+                        "--accept-config",
+                        "--truncate-local",
+                        "--from-scratch",
+                        "--recopy"));
     }
 
     protected MirrorResult result() {
@@ -61,12 +107,45 @@ public abstract class PreviewedAction extends TopicsAction {
                     failsOver() ? FAILOVER_PREVIEW_TIME : Confirmation.PREVIEW_TIME,
                     wire -> wire.mirrors(api, trial, MirrorResponse.class));
             if (preview.filter(this::isFutile).isPresent()) {
-                return result.print(preview.get(), verb());
+                return report(result, preview.get());
             }
-            preview.ifPresent(result::printPreview);
-            Confirmation.ask(screen, consequence().get(), question());
+            confirm(result, preview);
         }
-        return result.print(send(request(dryRun ? dryRunOptions() : options())), verb());
+        return report(result, send(request(dryRun ? dryRunOptions() : options())));
+    }
+
+    private void confirm(MirrorResult result, Optional<MirrorResponse> preview) {
+        String consequence = consequence().orElseThrow();
+        if (preview.filter(this::hasScreen).isEmpty()) {
+            preview.ifPresent(result::printPreview);
+        } else if (statesConsequence(preview.get())) {
+            print(forecast(preview.get()).lines(1));
+            print(List.of(""));
+            Confirmation.ask(screen, onCluster(question()));
+            return;
+        } else {
+            print(forecast(preview.get()).lines(1 + screen.fit(consequence).size()));
+        }
+        Confirmation.ask(screen, consequence, onCluster(question()));
+    }
+
+    private boolean hasScreen(MirrorResponse response) {
+        return isConcise() && response.errorCode() == 0 && !response.topics().isEmpty();
+    }
+
+    /** Returns the exit code. */
+    private int report(MirrorResult result, MirrorResponse response) {
+        if (!hasScreen(response)) {
+            return result.print(response, verb());
+        }
+        boolean ok = new ChangeScreen(response).refused().isEmpty();
+        if (dryRun) {
+            Answer answer = forecast(response).verdict("This was a dry run; nothing was changed.");
+            print((ok ? answer.next(afterDryRun(response)) : answer).lines(0));
+        } else {
+            print(outcome(response).lines(WAIT_ROWS));
+        }
+        return ok ? Shell.DONE : Shell.FAILED;
     }
 
     private List<String> dryRunOptions() {

@@ -3,7 +3,9 @@ package io.kagami.cli.mirrors.inspect;
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
+import io.kagami.cli.mirrors.report.MirrorRows;
 import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Numbers;
@@ -65,6 +67,23 @@ public final class CheckAction extends MirrorAction {
         return maxLagSeconds == null ? MAX_LAG_DEFAULT_S : maxLagSeconds;
     }
 
+    private Answer answer(CheckClusterMirrorResponse checked) {
+        CheckScreen check = new CheckScreen(checked);
+        List<String> name = List.of(mirror);
+        Answer answer = check.answer(screen, mirror, maxLag(), lookUp(wire -> MirrorRows.only(
+                        wire.describeMirrors(name), selection.filter(), false)
+                .get(0)));
+        String topics = (selection.topics().isEmpty() ? " --topics all" : "") + given("--topics", "--exclude");
+        if (check.isOutage()) {
+            return answer.next(
+                    "If the source is lost",
+                    suggest("failover", name, topics + (check.hasProblems() ? " --dry-run" : "")));
+        }
+        return check.hasProblems()
+                ? answer.next(suggest("describe", name, given("--topics", "--exclude")))
+                : answer.next("For a planned failover", suggest("drain", name, topics));
+    }
+
     private int check(Wire wire, MirrorTopicsRequest request) {
         long maxLagMs = maxLag() * 1000;
         CheckClusterMirrorResponse checked = wire.mirrors(
@@ -80,6 +99,10 @@ public final class CheckAction extends MirrorAction {
                 CheckClusterMirrorResponse.class);
         wire.check(checked.errorCode(), checked.errorMessage(), "Cannot check mirror " + request.mirror());
         boolean ready = checked.findings().stream().allMatch(finding -> finding.severity() == Severity.WARNING);
+        if (isConcise()) {
+            print(answer(checked).lines(0));
+            return ready ? Shell.DONE : Shell.FAILED;
+        }
         List<String> lines = new ArrayList<>();
         if (json) {
             Map<String, Object> map = new LinkedHashMap<>();

@@ -2,13 +2,16 @@ package io.kagami.cli.mirrors.inspect;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.manifest.ManifestWriter;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.WatchOption;
 import io.kagami.cli.mirrors.report.ForwardRows;
 import io.kagami.cli.mirrors.report.MirrorRows;
+import io.kagami.cli.mirrors.report.MirrorScreen;
 import io.kagami.cli.mirrors.report.PushRows;
 import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
@@ -85,12 +88,44 @@ public final class DescribeAction extends MirrorAction {
                 printJson(MirrorRows.describeJson(selected, MirrorRows.rows(selected)));
             } else if (mirrors.isEmpty()) {
                 screen.err().println("No mirrors at " + wire.address() + ".");
+            } else if (hasScreens(MirrorRows.only(mirrors, shown, false))) {
+                printScreens(MirrorRows.only(mirrors, shown, false));
             } else {
                 printTopics(mirrors, shown);
                 mirrors.forEach(each -> printRemarks(each, shown));
             }
         }
         return Shell.DONE;
+    }
+
+    /** A broker of an early release sends no codes to decide from. */
+    private boolean hasScreens(List<MirrorDescription> mirrors) {
+        return isConcise()
+                && !failed
+                && !byPartition
+                && mirrors.stream().allMatch(each -> each.health() != null)
+                && mirrors.stream()
+                        .anyMatch(each ->
+                                !each.topics().isEmpty() || !each.pushes().isEmpty());
+    }
+
+    private void printScreens(List<MirrorDescription> mirrors) {
+        int rows = screen.size().get().rows();
+        for (int i = 0; i < mirrors.size(); i++) {
+            MirrorScreen described = new MirrorScreen(mirrors.get(i));
+            String name = mirrors.get(i).mirror();
+            Answer answer = described.answer(screen, suggest("ledger --mirror=" + ConnectionOptions.quote(name)));
+            String topics = given("--topics", "--exclude");
+            if (described.hasFailures()) {
+                answer.next(suggest("describe", List.of(name), topics + " --failed"));
+            } else if (described.hasFailedOver()) {
+                answer.next(suggest("receipt", List.of(name), topics));
+            } else if (described.isMirroring()) {
+                answer.next(suggest("check", List.of(name), topics));
+            }
+            print(i == 0 ? List.of() : List.of(""));
+            print(answer.lines(rows - rows / mirrors.size()));
+        }
     }
 
     private int printManifest(List<String> names) {
@@ -127,7 +162,7 @@ public final class DescribeAction extends MirrorAction {
         List<String> remarks = new ArrayList<>(MirrorRows.remarks(described));
         remarks.addAll(new ForwardRows(MirrorRows.only(List.of(described), shown, failed)).remarks());
         for (String remark : remarks) {
-            screen.err().println("Mirror " + described.mirror() + ": " + Printable.text(remark));
+            printNote("Mirror " + described.mirror() + ": " + Printable.text(remark));
         }
     }
 

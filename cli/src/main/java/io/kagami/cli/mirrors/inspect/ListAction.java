@@ -64,7 +64,7 @@ public final class ListAction extends MirrorAction {
                                 ? MirrorRows.status(listing.sourceStatus(), listing.health())
                                 : MirrorRows.status(summary.description()))
                         .map(status -> "Mirror " + listing.mirror() + ": " + Printable.text(status))
-                        .ifPresent(screen.err()::println);
+                        .ifPresent(this::printNote);
             }
         }
         return Shell.DONE;

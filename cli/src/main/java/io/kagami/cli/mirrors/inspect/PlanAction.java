@@ -29,6 +29,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
@@ -111,12 +112,12 @@ public final class PlanAction extends MirrorAction {
                 : "";
     }
 
-    private static List<String> lines(
+    private List<String> lines(
             PlanClusterMirrorResponse plan, DiskForecast disk, List<MirrorFinding> findings, long problems) {
         List<String> lines = new ArrayList<>();
         if (plan.sourceClusterId() != null) {
-            lines.add("Source: cluster " + Printable.of(plan.sourceClusterId()) + " with "
-                    + Numbers.of(plan.sourceBrokers(), "broker") + ". Start position: " + plan.startPosition() + ".");
+            lines.addAll(screen.fit("Source: cluster " + Printable.of(plan.sourceClusterId()) + " with "
+                    + Numbers.of(plan.sourceBrokers(), "broker") + ". Start position: " + plan.startPosition() + "."));
             Table table = new Table("TOPIC", "ACTION", "PARTITIONS", "SIZE", "RULE");
             plan.topics()
                     .forEach(topic -> table.row(
@@ -127,19 +128,22 @@ public final class PlanAction extends MirrorAction {
                             topic.detail()));
             lines.add("");
             lines.addAll(table.lines());
-            lines.addAll(List.of("", disk.summary()));
+            lines.add("");
+            lines.addAll(screen.fit(disk.summary()));
         }
-        lines.addAll(FindingLines.section("Problems", findings, Severity.ERROR));
-        lines.addAll(FindingLines.section("Not checked", findings, Severity.UNKNOWN));
-        lines.addAll(FindingLines.section("Warnings", findings, Severity.WARNING));
-        lines.addAll(List.of(
-                "",
-                (problems == 0
-                                ? risksFailover(findings)
-                                        ? "The mirror would work, but a failover is at risk."
-                                        : "No problems found."
-                                : Numbers.of(problems, "problem") + " would keep the mirror from working.")
-                        + " Nothing was changed."));
+        Stream.of(
+                        FindingLines.section("Problems", findings, Severity.ERROR),
+                        FindingLines.section("Not checked", findings, Severity.UNKNOWN),
+                        FindingLines.section("Warnings", findings, Severity.WARNING))
+                .flatMap(List::stream)
+                .forEach(line -> lines.addAll(screen.fit(line)));
+        lines.add("");
+        lines.addAll(screen.fit((problems == 0
+                        ? risksFailover(findings)
+                                ? "The mirror would work, but a failover is at risk."
+                                : "No problems found."
+                        : Numbers.of(problems, "problem") + " would keep the mirror from working.")
+                + " Nothing was changed."));
         return lines;
     }
 

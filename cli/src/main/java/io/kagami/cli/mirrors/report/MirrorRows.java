@@ -8,7 +8,6 @@ import io.kagami.cli.view.Table;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
-import io.kagami.protocol.MirrorMessages.MirrorLoss;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
@@ -290,17 +289,19 @@ public final class MirrorRows {
             notable(sync, mirror.health())
                     .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));
         }
-        long losses =
-                mirror.losses().stream().mapToLong(MirrorLoss::unacknowledged).sum();
-        if (losses > 0) {
-            String kinds = mirror.losses().stream()
-                    .filter(loss -> loss.unacknowledged() > 0)
-                    .map(loss -> loss.unacknowledged() + " " + loss.kind())
-                    .collect(Collectors.joining(", "));
-            remarks.add("the loss ledger has entries (" + kinds + "); run "
-                    + CommandText.of("kagami ledger --mirror {mirror}", mirror.mirror()));
-        }
+        ledgerEntries(mirror)
+                .ifPresent(text -> remarks.add(
+                        text + "; run " + CommandText.of("kagami ledger --mirror {mirror}", mirror.mirror())));
         return remarks;
+    }
+
+    /** Empty if all entries are acknowledged. */
+    static Optional<String> ledgerEntries(MirrorDescription mirror) {
+        String kinds = mirror.losses().stream()
+                .filter(loss -> loss.unacknowledged() > 0)
+                .map(loss -> loss.unacknowledged() + " " + loss.kind())
+                .collect(Collectors.joining(", "));
+        return kinds.isEmpty() ? Optional.empty() : Optional.of("the loss ledger has entries (" + kinds + ")");
     }
 
     /** After a failover of all topics, the connection to the source is no concern. */
@@ -326,7 +327,7 @@ public final class MirrorRows {
     }
 
     /** A line for each start position that has left out records, and a warning for compacted topics. */
-    private static List<String> leftOut(MirrorDescription mirror) {
+    static List<String> leftOut(MirrorDescription mirror) {
         Map<String, LongSummaryStatistics> offsets = new TreeMap<>();
         SortedSet<String> compacted = new TreeSet<>();
         for (MirrorTopicDescription topic : mirror.topics()) {
@@ -356,7 +357,7 @@ public final class MirrorRows {
     }
 
     /** Of partitions whose lag is not known the source's end is one of the past, which the table does not show. */
-    private static Optional<String> oldEnds(MirrorDescription mirror) {
+    static Optional<String> oldEnds(MirrorDescription mirror) {
         List<MirrorPartitionDescription> unknown = mirror.topics().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .filter(partition -> partition.lag() < 0 && CopyState.of(partition) != CopyState.STOPPED)
@@ -373,7 +374,7 @@ public final class MirrorRows {
                         + Numbers.seconds(agesMs.getMax()) + " ago");
     }
 
-    private static String oneLine(String text) {
+    static String oneLine(String text) {
         return text == null ? null : text.replaceAll("\\s*\\R\\s*", " ");
     }
 

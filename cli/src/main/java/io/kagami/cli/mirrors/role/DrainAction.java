@@ -1,13 +1,11 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.mirrors.action.OperationView;
 import io.kagami.cli.option.TimeoutConverter;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorOperation;
-import io.kagami.protocol.PrivateApi;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -25,7 +23,7 @@ import picocli.CommandLine.Option;
                     + "The drain waits for 5 s without direct writes to the source (30 s if forwarded), and syncs group offsets and configs. To cancel it, pause the topics."
         },
         footer = {"  kagami mirrors drain prod --topics orders --timeout 5m"})
-public final class DrainAction extends OperationAction {
+public final class DrainAction extends StopAction {
     private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
     @Option(
@@ -36,7 +34,7 @@ public final class DrainAction extends OperationAction {
     private Duration timeout;
 
     public DrainAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.STOP_MIRROR_TOPICS, "Stopped");
+        super(screen, clusters, true);
     }
 
     @Override

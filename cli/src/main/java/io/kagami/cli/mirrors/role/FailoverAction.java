@@ -1,9 +1,7 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.view.Screen;
-import io.kagami.protocol.PrivateApi;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -21,7 +19,7 @@ import picocli.CommandLine.Option;
             "  kagami mirrors failover prod --topics all",
             "  kagami mirrors failover prod --topics orders --dry-run"
         })
-public final class FailoverAction extends OperationAction {
+public final class FailoverAction extends StopAction {
     @Option(
             names = "--force",
             description =
@@ -29,7 +27,7 @@ public final class FailoverAction extends OperationAction {
     private boolean force;
 
     public FailoverAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.STOP_MIRROR_TOPICS, "Stopped");
+        super(screen, clusters, false);
     }
 
     @Override

@@ -47,7 +47,7 @@ public final class ForwardAction extends PreviewedAction {
 
     @Override
     protected String question() {
-        return off ? "End forwarding?" : "Forward writes to the source?";
+        return off ? "End forwarding" : "Start forwarding";
     }
 
     @Override

@@ -71,7 +71,7 @@ public final class PushAction extends OperationAction {
 
     @Override
     protected String question() {
-        return off ? "End the push?" : super.question();
+        return off ? "End the push" : super.question();
     }
 
     @Override

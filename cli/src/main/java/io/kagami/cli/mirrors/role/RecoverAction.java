@@ -68,7 +68,7 @@ public final class RecoverAction extends TopicsAction {
                     .map(option ->
                             "--" + option + ": " + spec.findOption(option).description()[0])
                     .collect(Collectors.joining(" "));
-            Confirmation.ask(screen, effects, "Proceed with the recovery?");
+            Confirmation.ask(screen, effects, onCluster("Proceed with the recovery"));
         }
         return super.run();
     }

@@ -1,0 +1,124 @@
+package io.kagami.cli.mirrors.report;
+
+import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.Findings;
+import io.kagami.cli.view.LossFacts;
+import io.kagami.cli.view.MirrorSummary;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.TopicNotes;
+import io.kagami.protocol.ForwardedTopic;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.status.CopyState;
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/** The screen of {@code describe} for one mirror, which must have its {@link MirrorDescription#health}. */
+public final class MirrorScreen {
+    private final MirrorDescription mirror;
+    private final MirrorHealth health;
+    private final MirrorSummary summary;
+    private final List<TopicSummary> topics;
+    private final boolean outage;
+
+    public MirrorScreen(MirrorDescription mirror) {
+        this.mirror = mirror;
+        this.health = mirror.health();
+        this.summary = new MirrorSummary(mirror);
+        this.topics = TopicSummary.all(mirror);
+        this.outage = health.source().is(StatusCode.SOURCE_UNREACHABLE);
+    }
+
+    public boolean hasFailures() {
+        return topics.stream().anyMatch(topic -> topic.partitionsIn(CopyState.FAILED) > 0);
+    }
+
+    public boolean hasFailedOver() {
+        return summary.hasFailedOver();
+    }
+
+    /** Whether a failover would apply to a topic. */
+    public boolean isMirroring() {
+        return topics.stream().anyMatch(topic -> topic.role() != TopicSummary.Role.PUSHED && !topic.hasFailedOver());
+    }
+
+    /** @param ledgerCommand lists the mirror's entries of the loss ledger */
+    public Answer answer(Screen screen, String ledgerCommand) {
+        Answer answer = summary.answer(screen, !outage);
+        if (isMirroring()) {
+            answer.fact("Records at risk", LossFacts.records(Outage.loss(mirror, !health.isConnected())));
+            LossFacts.addOffsets(answer, Stream.ofNullable(health.offsetsAgeMs()));
+        }
+        Map<String, FailoverLoss> lost = new LinkedHashMap<>();
+        topics.stream()
+                .filter(topic -> topic.role() == TopicSummary.Role.STOPPED && topic.hasFailedOver())
+                .forEach(topic -> lost.put(topic.name(), topic.loss()));
+        if (!lost.isEmpty()) {
+            LossFacts.addLoss(answer, lost);
+        }
+        if (outage && !mirror.forwards().isEmpty()) {
+            List<String> names =
+                    mirror.forwards().stream().map(ForwardedTopic::topic).toList();
+            answer.fact("Forwarding", "writes fail for " + TopicNotes.names(names));
+        }
+        // After a failover of all topics, the connection to the source is no concern.
+        if (!health.isConnected() && !hasFailedOver()) {
+            if (outage) {
+                answer.verdict(Outage.verdict(health.source()));
+            }
+            answer.fact("Source", Outage.cause(health.source()));
+        }
+        addFindings(answer.findings());
+        MirrorRows.ledgerEntries(mirror)
+                .ifPresent(text -> answer.findings().add("ledger", null, text + "; run `" + ledgerCommand + "`"));
+        return answer;
+    }
+
+    private boolean hasOwnCause(Notice notice) {
+        return !outage || !Outage.explains(notice);
+    }
+
+    private void addFindings(Findings findings) {
+        for (TopicSummary topic : topics) {
+            topic.failures().stream()
+                    .filter(partition -> partition.error() != null)
+                    .forEach(partition -> findings.add(topic.name() + "-" + partition.partition(), partition.error()));
+            if (topic.role() == TopicSummary.Role.PUSHED) {
+                topic.notices().forEach(note -> findings.add(topic.name() + "-" + note.partition(), note.notice()));
+            }
+        }
+        Stream.concat(health.notes().stream(), health.held().stream())
+                .filter(this::hasOwnCause)
+                .forEach(notice -> findings.add(null, notice));
+        if (!outage) {
+            MirrorRows.oldEnds(mirror).ifPresent(text -> findings.add("lag", null, text));
+        }
+        MirrorRows.leftOut(mirror).forEach(text -> findings.add(text, null, text));
+        MirrorRows.drains(mirror).forEach(text -> findings.add(MirrorSync.DRAIN, null, text));
+        mirror.syncs().forEach(sync -> addFindings(findings, sync));
+        mirror.forwards().stream().sorted(ForwardedTopic.worstFirst()).forEach(topic -> topic.notes().stream()
+                .filter(this::hasOwnCause)
+                .forEach(notice -> findings.add(topic.topic(), notice)));
+    }
+
+    private void addFindings(Findings findings, MirrorSync sync) {
+        String subject = "sync of " + sync.name();
+        if (sync.name().equals(MirrorSync.HUNG_DISKS)) {
+            findings.add(sync.name(), null, sync.errorMessage());
+        } else if (sync.errorMessage() != null && !outage) {
+            findings.add(subject, subject, MirrorRows.oneLine(sync.errorMessage()));
+        }
+        if (sync.details() != null) {
+            Stream.concat(sync.details().differences().stream(), sync.details().warnings().stream())
+                    .filter(notice -> hasOwnCause(notice) && !health.held().contains(notice))
+                    .forEach(notice -> findings.add(subject, notice));
+        }
+    }
+}

@@ -1,0 +1,60 @@
+package io.kagami.cli.mirrors.report;
+
+import io.kagami.cli.view.LossFacts;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.TopicSummary;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** What follows from a source that does not respond. A screen names the outage once, and omits these consequences. */
+public final class Outage {
+    private static final List<StatusCode> CONSEQUENCES = List.of(
+            StatusCode.SOURCE_UNREACHABLE,
+            StatusCode.SOURCE_TIMED_OUT,
+            StatusCode.TOPICS_UNREADABLE,
+            StatusCode.BROKER_UNREACHABLE,
+            StatusCode.BROKER_NOT_RESPONDING,
+            StatusCode.STALL_SOURCE_UNREACHABLE,
+            StatusCode.LAG_UNKNOWN,
+            StatusCode.SYNC_FAILED,
+            StatusCode.OFFSETS_OUTDATED,
+            StatusCode.SOURCE_GROUPS_UNKNOWN,
+            StatusCode.FORWARD_UNAVAILABLE,
+            StatusCode.DRAIN_BLOCKED);
+
+    private Outage() {}
+
+    public static boolean explains(Notice notice) {
+        return CONSEQUENCES.stream().anyMatch(notice::is);
+    }
+
+    /** The sentence for a notice with the optional value {@code since}. */
+    public static String verdict(Notice source) {
+        String since = source.values().get("since");
+        return since == null ? "The source cannot be read." : "The source has been unreachable since " + since + ".";
+    }
+
+    /** The reason and the remedy, without what {@link #verdict} says. */
+    public static String cause(Notice source) {
+        return source.is(StatusCode.SOURCE_UNREACHABLE)
+                ? Printable.text(Stream.of("reason", "advice")
+                        .map(source.values()::get)
+                        .filter(text -> text != null && !text.isEmpty())
+                        .collect(Collectors.joining(". ")))
+                : Printable.text(source.text());
+    }
+
+    /** What a failover of the mirrored topics would lose. A recent measurement is not exact once the source is gone. */
+    public static FailoverLoss loss(MirrorDescription mirror, boolean outage) {
+        FailoverLoss loss = LossFacts.total(TopicSummary.mirrored(mirror).stream()
+                .filter(topic -> !topic.hasFailedOver())
+                .map(TopicSummary::loss)
+                .toList());
+        return new FailoverLoss(-1, false, loss.records(), loss.exact() && !outage, loss.windowMs(), 0);
+    }
+}

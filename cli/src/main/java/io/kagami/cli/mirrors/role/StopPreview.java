@@ -1,0 +1,142 @@
+package io.kagami.cli.mirrors.role;
+
+import io.kagami.cli.mirrors.action.ChangeScreen;
+import io.kagami.cli.mirrors.report.Outage;
+import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.Findings;
+import io.kagami.cli.view.LossFacts;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StopForecast;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+
+/** The screen for the dry run of a failover or a drain. */
+final class StopPreview {
+    private final ChangeScreen change;
+    private final boolean drain;
+    private final Optional<Notice> outage;
+    private final Map<String, StopForecast> forecasts = new LinkedHashMap<>();
+
+    StopPreview(MirrorResponse response, boolean drain) {
+        this.change = new ChangeScreen(response);
+        this.drain = drain;
+        this.outage = response.notices().stream()
+                .filter(notice -> notice.is(StatusCode.STOP_WITHOUT_SOURCE))
+                .findAny();
+        change.accepted().forEach(topic -> topic.causes()
+                .forEach(cause -> StopForecast.of(cause).ifPresent(each -> forecasts.put(topic.topic(), each))));
+    }
+
+    /** False if no topic would be stopped, and for a broker that sends only text. */
+    boolean hasFigures() {
+        return !forecasts.isEmpty();
+    }
+
+    boolean isOutage() {
+        return outage.isPresent();
+    }
+
+    Answer answer(Screen screen) {
+        Answer answer = new Answer(screen);
+        List<TopicResult> blocked = having(StatusCode.DRAIN_BLOCKED);
+        List<TopicResult> stopped = change.accepted().stream()
+                .filter(topic -> forecasts.containsKey(topic.topic()) && !has(topic, StatusCode.DRAIN_BLOCKED))
+                .toList();
+        outage.ifPresent(notice -> answer.verdict(Outage.verdict(notice)));
+        answer.verdict(verdict(blocked));
+        if (!change.refused().isEmpty()) {
+            answer.verdict("It would be refused for " + ChangeScreen.counted(change.refused()));
+        }
+        if (!stopped.isEmpty()) {
+            addCost(answer, stopped, !blocked.isEmpty());
+        }
+        // An outage has its time in the verdict. Any other state of the source, such as a wrong cluster ID, is a
+        // finding.
+        outage.filter(notice -> !notice.values().containsKey("since"))
+                .map(notice -> notice.values().get("source"))
+                .ifPresent(state -> answer.fact("Source", Printable.text(state)));
+        change.addRefusals(answer.findings());
+        change.addWarnings(answer.findings(), notice -> !notice.is(StatusCode.STOP_WITHOUT_SOURCE));
+        change.accepted().forEach(topic -> addFindings(answer.findings(), topic));
+        return answer;
+    }
+
+    private String verdict(List<TopicResult> blocked) {
+        String scope = change.refused().isEmpty() ? "" : " for " + Numbers.of(forecasts.size(), "topic");
+        if (!drain) {
+            return "A failover is possible" + scope
+                    + (isOutage() ? "." : ". The source responds, so consider a drain instead.");
+        }
+        if (isOutage()) {
+            return "A drain cannot finish without the source; a failover can.";
+        }
+        return blocked.isEmpty()
+                ? "A drain is possible" + scope + "."
+                : "The drain is blocked for " + ChangeScreen.counted(blocked);
+    }
+
+    private void addCost(Answer answer, List<TopicResult> stopped, boolean afterTimeout) {
+        Map<String, FailoverLoss> losses = new LinkedHashMap<>();
+        stopped.forEach(
+                topic -> losses.put(topic.topic(), forecasts.get(topic.topic()).loss()));
+        int partitions = losses.keySet().stream()
+                .mapToInt(topic -> forecasts.get(topic).partitions())
+                .sum();
+        answer.fact(
+                "Topics",
+                stopped.size() + " (" + Numbers.of(partitions, "partition") + ") "
+                        + (stopped.size() == 1 ? "becomes" : "become") + " writable"
+                        + (afterTimeout ? " after the timeout" : "") + ": " + ChangeScreen.names(stopped));
+        if (drain) {
+            FailoverLoss lag = LossFacts.total(losses.values());
+            answer.fact(
+                    "Records lost",
+                    "none; the drain waits for lag 0 (now " + Numbers.count(lag.exact() ? lag.records() : -1) + ")");
+            answer.fact("Afterwards", "writes to the source are no longer mirrored");
+        } else {
+            LossFacts.addLoss(answer, losses);
+            LossFacts.addOffsets(
+                    answer,
+                    forecasts.values().stream().map(StopForecast::offsetsAgeMs).filter(Objects::nonNull));
+        }
+        List<TopicResult> forwarded = stopped.stream()
+                .filter(topic -> has(topic, StatusCode.FORWARD_ENDS))
+                .toList();
+        if (!forwarded.isEmpty()) {
+            answer.fact(
+                    "Forwarding",
+                    "ends for " + ChangeScreen.names(forwarded) + "; producers on this cluster keep running");
+        }
+    }
+
+    private void addFindings(Findings findings, TopicResult topic) {
+        StopForecast forecast = forecasts.get(topic.topic());
+        if (forecast == null) {
+            ChangeScreen.addNotes(findings, List.of(topic));
+            return;
+        }
+        topic.causes().stream()
+                .filter(cause -> !cause.is(StatusCode.STOP_FORECAST) && !cause.is(StatusCode.FORWARD_ENDS))
+                .filter(cause -> !isOutage() || !Outage.explains(cause))
+                .forEach(cause -> findings.add(topic.topic(), cause));
+        forecast.findings().forEach((kind, text) -> findings.add(kind, topic.topic(), text));
+    }
+
+    private List<TopicResult> having(StatusCode code) {
+        return change.accepted().stream().filter(topic -> has(topic, code)).toList();
+    }
+
+    private static boolean has(TopicResult topic, StatusCode code) {
+        return topic.causes().stream().anyMatch(cause -> cause.is(code));
+    }
+}

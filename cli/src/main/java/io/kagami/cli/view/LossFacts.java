@@ -1,0 +1,71 @@
+package io.kagami.cli.view;
+
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.LossText;
+import java.util.Collection;
+import java.util.LongSummaryStatistics;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** The cost of a failover, before or after it, as facts of an {@link Answer}. */
+public final class LossFacts {
+    private static final int LARGEST_MAX = 3;
+
+    private LossFacts() {}
+
+    /** Unknown if there is no topic. */
+    public static FailoverLoss total(Collection<FailoverLoss> losses) {
+        return losses.stream().reduce(FailoverLoss::plus).orElse(FailoverLoss.UNKNOWN);
+    }
+
+    /** The records that are known to be missing, and the upper bound if there may be more. */
+    public static String records(FailoverLoss loss) {
+        if (loss.exact()) {
+            return loss.records() == 0 ? "none" : Numbers.count(loss.records());
+        }
+        if (loss.windowMs() < 0) {
+            return "unknown" + (loss.records() == 0 ? "" : ", but at least " + Numbers.count(loss.records()));
+        }
+        return (loss.records() == 0 ? "none known" : "at least " + Numbers.count(loss.records())) + "; "
+                + LossText.amount(loss);
+    }
+
+    /** Adds the total loss, and the topics that have lost most. */
+    public static void addLoss(Answer answer, Map<String, FailoverLoss> byTopic) {
+        FailoverLoss loss = total(byTopic.values());
+        boolean later = loss.exact() && !loss.drained();
+        answer.fact("Records lost", records(loss) + (later ? "; later writes to the source are not counted" : ""));
+        if (!loss.exact() || loss.records() > 0) {
+            loss.missingSince().ifPresent(time -> answer.fact("Loss begins", "no earlier than " + time));
+        }
+        if (byTopic.size() > 1 && loss.records() > 0) {
+            answer.fact(
+                    "Most in",
+                    byTopic.entrySet().stream()
+                            .filter(topic -> topic.getValue().records() > 0)
+                            .sorted(Map.Entry.comparingByValue(LossTable.WORST_FIRST))
+                            .limit(LARGEST_MAX)
+                            .map(topic -> topic.getKey() + " ("
+                                    + Numbers.count(topic.getValue().records())
+                                    + (topic.getValue().exact() ? ")" : "+)"))
+                            .collect(Collectors.joining(", ")));
+        }
+        if (loss.aborted() > 0) {
+            answer.fact("Aborted", Numbers.of(loss.aborted(), "open transaction") + ", counted per partition");
+        }
+    }
+
+    /** @param agesMs of each topic's group offsets, -1 if unknown; empty if the mirror syncs no groups */
+    public static void addOffsets(Answer answer, Stream<Long> agesMs) {
+        LongSummaryStatistics ages = agesMs.mapToLong(Long::longValue).summaryStatistics();
+        if (ages.getCount() > 0) {
+            answer.fact(
+                    "Group offsets",
+                    ages.getMin() < 0
+                            ? "of unknown age, so consumers may repeat any amount of work"
+                            : "up to " + LossText.durationRoundedUp(ages.getMax())
+                                    + " old; consumers repeat that work after a failover");
+        }
+    }
+}

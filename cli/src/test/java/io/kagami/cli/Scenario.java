@@ -1,0 +1,247 @@
+package io.kagami.cli;
+
+import io.kagami.protocol.ForwardedTopic;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.MirrorHealth;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StopForecast;
+import io.kagami.protocol.status.SyncNotes;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/** The responses for the mirror {@code prod}, with the codes and values that the engine sends. Unless it is healthy, it forwards {@code orders}. */
+final class Scenario {
+    enum Kind {
+        HEALTHY,
+        DEAD_SOURCE,
+        REFUSED_DRAIN
+    }
+
+    private static final Instant OUTAGE = Instant.parse("2026-12-30T04:33:47Z");
+    private static final long STOPPED_AT_MS = OUTAGE.toEpochMilli() + 65_000;
+    private static final String FAULT = "1@kafka1:9092 (connection refused)";
+    private static final String FORWARDED = "orders";
+    private static final short OK = 0;
+
+    private final Kind kind;
+    private final boolean dead;
+    private final Map<String, Integer> partitions = new LinkedHashMap<>();
+    private final Notice source;
+
+    Scenario(Kind kind, int topics) {
+        this.kind = kind;
+        this.dead = kind == Kind.DEAD_SOURCE;
+        partitions.put("clicks", 6);
+        partitions.put(FORWARDED, 3);
+        partitions.put("payments", 2);
+        IntStream.range(3, topics).forEach(i -> partitions.put("company.division.events-" + i, 1));
+        source = dead
+                ? StatusCode.SOURCE_UNREACHABLE
+                        .of(OUTAGE, FAULT)
+                        .with("advice", "Check that the brokers are running and that advertised.listeners is correct")
+                : StatusCode.CONNECTED.of();
+    }
+
+    /** @param drain whether the stop is a drain */
+    void respond(FakeCluster cluster, boolean drain) {
+        cluster.answers.put(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsResponse(OK, null, null, List.of(description()), List.of(), List.of()));
+        cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, check());
+        List<Notice> notices = dead
+                ? List.of(StatusCode.STOP_WITHOUT_SOURCE
+                        .of()
+                        .with("since", OUTAGE)
+                        .with("source", source.text()))
+                : List.of();
+        cluster.dryRun = CompletableFuture.completedFuture(new MirrorResponse(
+                OK,
+                null,
+                names().map(this::forecast).toList(),
+                notices.stream().map(Notice::text).toList(),
+                null,
+                notices));
+        cluster.answers.put(
+                PrivateApi.STOP_MIRROR_TOPICS,
+                new MirrorResponse(
+                        OK, null, names().map(topic -> result(topic, drain)).toList(), List.of()));
+        List<String> receipts = names().filter(topic -> !isInUse(topic))
+                .map(topic -> receipt(topic, drain))
+                .toList();
+        cluster.answers.put(
+                PrivateApi.READ_MIRROR_LEDGER, new ReadMirrorLedgerResponse(OK, null, receipts, -1, List.of()));
+    }
+
+    private Stream<String> names() {
+        return partitions.keySet().stream();
+    }
+
+    private boolean isInUse(String topic) {
+        return kind == Kind.REFUSED_DRAIN && topic.equals(FORWARDED);
+    }
+
+    private long offsetsAgeMs() {
+        return dead ? 66_200 : 3_400;
+    }
+
+    private FailoverLoss risk() {
+        return new FailoverLoss(-1, false, 0, !dead, dead ? 48_700 : 300, 0);
+    }
+
+    private List<Notice> forwardNotes() {
+        return dead
+                ? List.of(
+                        StatusCode.SOURCE_GROUPS_UNKNOWN.of("the source is unreachable"),
+                        StatusCode.FORWARD_UNAVAILABLE
+                                .of("there is no connection to the source's leader")
+                                .with("partitions", "0, 1, 2"))
+                : List.of(
+                        StatusCode.DIRECT_WRITERS.of(120, 480, "producer ID 1004"),
+                        StatusCode.GROUPS_ON_SOURCE.of("billing"));
+    }
+
+    private MirrorDescription description() {
+        MirrorHealth health = new MirrorHealth(
+                source,
+                List.of(),
+                List.of(),
+                names().map(topic -> new MirrorHealth.TopicLoss(topic, risk())).toList(),
+                offsetsAgeMs());
+        List<MirrorSync> syncs = Stream.of("groups", "configs")
+                .map(name -> new MirrorSync(
+                        name,
+                        dead ? "FAILED" : "OK",
+                        dead ? "no source broker is reachable: " + FAULT : null,
+                        offsetsAgeMs(),
+                        List.of(),
+                        new SyncNotes(List.of(), List.of(), List.of())))
+                .toList();
+        List<ForwardedTopic> forwards = kind == Kind.HEALTHY
+                ? List.of()
+                : List.of(new ForwardedTopic(
+                        FORWARDED,
+                        "FORWARDING",
+                        360,
+                        120,
+                        List.of(1004L),
+                        List.of(),
+                        List.of("billing"),
+                        forwardNotes()));
+        return new MirrorDescription(
+                "prod",
+                OK,
+                null,
+                "id",
+                "kafka1:9092",
+                health.text(),
+                names().map(this::topic).toList(),
+                syncs,
+                0,
+                List.of(),
+                null,
+                health,
+                List.of(),
+                forwards);
+    }
+
+    private MirrorTopicDescription topic(String name) {
+        long lag = dead ? -1 : 0;
+        return new MirrorTopicDescription(
+                name,
+                Uuid.ZERO_UUID,
+                "MIRRORING",
+                List.of("id"),
+                IntStream.range(0, partitions.get(name))
+                        .mapToObj(i -> Described.partition(
+                                i, "MIRRORING", 0, 5000, 0, 5000, lag, lag, lag, risk().windowMs(), 0, 0, null))
+                        .toList());
+    }
+
+    private CheckClusterMirrorResponse check() {
+        List<MirrorFinding> findings = dead
+                ? List.of(
+                        FindingKind.SOURCE.of(
+                                Severity.ERROR,
+                                StatusCode.TOPICS_UNREADABLE.of("no source broker is reachable: " + FAULT)),
+                        FindingKind.LAG.of(
+                                Severity.ERROR, StatusCode.LAG_UNKNOWN.of().with(Notice.SUBJECTS, "clicks-0")),
+                        FindingKind.SYNC.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("configs: " + FAULT)),
+                        FindingKind.SYNC.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("groups: " + FAULT)))
+                : List.of();
+        int total = partitions.values().stream().mapToInt(Integer::intValue).sum();
+        return new CheckClusterMirrorResponse(
+                OK, null, partitions.size(), total, dead ? -1 : 0, findings, offsetsAgeMs());
+    }
+
+    private TopicResult forecast(String topic) {
+        List<Notice> causes = new ArrayList<>();
+        if (isInUse(topic)) {
+            causes.add(StatusCode.DRAIN_BLOCKED.of("applications still use the source"));
+        }
+        causes.add(new StopForecast(partitions.get(topic), risk(), offsetsAgeMs(), Map.of())
+                .toNotice("would become writable; its lag is " + (dead ? "unknown" : "0")));
+        if (kind != Kind.HEALTHY && topic.equals(FORWARDED)) {
+            causes.add(StatusCode.FORWARD_ENDS.of());
+            causes.addAll(forwardNotes());
+        }
+        return new TopicResult(topic, OK, Notice.join(causes), causes);
+    }
+
+    private long behindMs() {
+        return dead ? 65_500 : 300;
+    }
+
+    private TopicResult result(String topic, boolean drain) {
+        if (isInUse(topic)) {
+            Notice timeout = StatusCode.NOT_DRAINED.of(30, "applications still use the source");
+            return new TopicResult(
+                    topic,
+                    Errors.REQUEST_TIMED_OUT.code(),
+                    timeout.text(),
+                    Stream.concat(Stream.of(timeout), forwardNotes().stream()).toList());
+        }
+        FailoverLoss loss = FailoverLoss.ofReceipt(STOPPED_AT_MS, drain, 0, dead, behindMs(), behindMs(), 0);
+        return new TopicResult(topic, OK, dead ? "lag at failover unknown" : "lag 0", List.of(), loss);
+    }
+
+    private String receipt(String topic, boolean drain) {
+        String rows = IntStream.range(0, partitions.get(topic))
+                .mapToObj(i ->
+                        """
+                        {"partition":%d,"lastMirroredOffset":5000,"endOffset":5001,"sourceEndOffset":5000,"recordsBehind":0,
+                         "sourceEndAgeMs":%d,"msBehind":%d,"sourceSilent":%b,"aborted":[]}"""
+                                .formatted(i, behindMs(), behindMs(), dead))
+                .collect(Collectors.joining(","));
+        return """
+                {"mirror":"prod","topic":"%s","stoppedAtMs":%d,"drained":%b,"offsetsAgeMs":%d,"differences":[%s],"partitions":[%s]}"""
+                .formatted(
+                        topic,
+                        STOPPED_AT_MS,
+                        drain,
+                        dead ? 83_000 : offsetsAgeMs(),
+                        dead ? '"' + StatusCode.OFFSETS_OUTDATED.of().text() + '"' : "",
+                        rows);
+    }
+}

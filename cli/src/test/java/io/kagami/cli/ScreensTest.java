@@ -1,0 +1,215 @@
+package io.kagami.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.cli.Scenario.Kind;
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StopForecast;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+
+/** Keeps the screens of a terminal in screens.md, and the guides equal to them. {@code -Dkagami.docs.update=true} rewrites both. */
+class ScreensTest {
+    private static final Path KEPT = Path.of("src/test/resources/screens.md");
+    private static final Pattern BLOCK = Pattern.compile("(?s)(<!-- screen: (\\S+) -->\\s*```text\n).*?```");
+    private static final String ERASED = "\u001b[J";
+
+    private final ShellRun shell = new ShellRun();
+
+    static Stream<String> names() {
+        return Stream.of("healthy", "dead-source", "refused-drain")
+                .flatMap(scenario -> Stream.of("describe", "check", "preview", "result", "receipt")
+                        .map(command -> command + "-" + scenario));
+    }
+
+    private static String screen(String name, int topics) {
+        String[] parts = name.split("-", 2);
+        Kind kind = Kind.valueOf(parts[1].toUpperCase(Locale.ROOT).replace('-', '_'));
+        // The guides show the healthy receipt after a migration, and the healthy preview and result in a drill.
+        boolean drain = kind == Kind.REFUSED_DRAIN || name.equals("receipt-healthy");
+        ShellRun shell = new ShellRun();
+        new Scenario(kind, topics).respond(shell.cluster, drain);
+        String stop = (drain ? "drain" : "failover") + " prod --topics all";
+        StringBuilder prompt = new StringBuilder();
+        shell.keyboard = question -> {
+            prompt.append(question.strip()).append('\n');
+            return "n";
+        };
+        int code = run(
+                shell,
+                switch (parts[0]) {
+                    case "preview" -> stop;
+                    case "result" -> stop + " --yes";
+                    default -> parts[0] + " prod";
+                });
+        boolean declined = parts[0].equals("preview");
+        assertThat(code)
+                .as(shell::err)
+                .isEqualTo(declined || name.equals("check-dead-source") || name.equals("result-refused-drain") ? 1 : 0);
+        return (declined ? "" : shell.err()) + visible(shell) + prompt;
+    }
+
+    private static int run(ShellRun shell, String command) {
+        shell.live = true;
+        return shell.run(("mirrors " + command).split(" "));
+    }
+
+    /** Without the progress panel, which has been erased. */
+    private static String visible(ShellRun shell) {
+        int erased = shell.out().lastIndexOf(ERASED);
+        return shell.out().substring(erased < 0 ? 0 : erased + ERASED.length());
+    }
+
+    /** Two rows are left for the command line and the next prompt. */
+    private static void assertFits(String screen) {
+        assertThat(screen.lines()).as(screen).hasSizeBetween(2, 22).allMatch(line -> line.length() <= 80);
+    }
+
+    @ParameterizedTest
+    @MethodSource("names")
+    void aScreenFits80By24(String name) {
+        assertFits(screen(name, 3));
+        assertFits(screen(name, 3000));
+    }
+
+    @Test
+    void theKeptScreensAndTheGuidesShowWhatTheCommandsPrint() throws IOException {
+        Map<String, String> screens = names().collect(Collectors.toMap(name -> name, name -> screen(name, 3)));
+        assertThat(BLOCK.matcher(Files.readString(KEPT)).results().map(block -> block.group(2)))
+                .containsExactlyElementsOf(names().toList());
+        List<Path> pages = new ArrayList<>(List.of(KEPT, Path.of("../README.md")));
+        try (Stream<Path> docs = Files.walk(Path.of("../docs"))) {
+            docs.filter(file -> file.toString().endsWith(".md")).forEach(pages::add);
+        }
+        for (Path page : pages) {
+            String text = Files.readString(page);
+            String current = BLOCK.matcher(text).replaceAll(block -> {
+                assertThat(screens).as("%s", page).containsKey(block.group(2));
+                return Matcher.quoteReplacement(block.group(1) + screens.get(block.group(2)) + "```");
+            });
+            if (Boolean.getBoolean("kagami.docs.update") && !current.equals(text)) {
+                Files.writeString(page, current);
+            }
+            assertThat(Files.readString(page))
+                    .as("%s; regenerate with -Dkagami.docs.update=true", page)
+                    .isEqualTo(current);
+        }
+    }
+
+    @Test
+    void anOutageHidesOnlyItsConsequences() {
+        new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
+        CheckClusterMirrorResponse checked =
+                (CheckClusterMirrorResponse) shell.cluster.answers.get(PrivateApi.CHECK_CLUSTER_MIRROR);
+        List<MirrorFinding> findings = new ArrayList<>(checked.findings());
+        IntStream.range(0, 3000)
+                .forEach(i -> findings.add(
+                        FindingKind.NOT_MIRRORED.of(Severity.ERROR, "t" + i, StatusCode.PARTITION_COUNT.of(i + 2, 1))));
+        findings.add(FindingKind.REPLICAS.of(Severity.ERROR, StatusCode.BELOW_MIN_ISR.of("Start node 2")));
+        shell.cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, checked.with(null, findings));
+        assertThat(run(shell, "check prod")).isOne();
+        assertFits(shell.out());
+        assertThat(shell.out())
+                .contains("other problems", "min.insync.replicas", "more like these")
+                .doesNotContain("is possible", "configs:");
+        assertThat(run(shell, "check prod --verbose")).isOne();
+        assertThat(shell.out()).contains("NOT ready", "configs:");
+    }
+
+    @Test
+    void aLossThatCannotBeReadIsUnknown() {
+        new Scenario(Kind.HEALTHY, 3).respond(shell.cluster, false);
+        shell.cluster.answers.remove(PrivateApi.DESCRIBE_CLUSTER_MIRRORS);
+        assertThat(run(shell, "check prod")).isZero();
+        assertThat(shell.out()).containsPattern("Records at risk +unknown\n");
+        assertThat(shell.err()).contains("some details are unknown");
+    }
+
+    @Test
+    void aResultWithoutItsReceiptsPrintsTheBrokersNotes() {
+        new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
+        shell.cluster.answers.remove(PrivateApi.READ_MIRROR_LEDGER);
+        assertThat(run(shell, "failover prod --topics all")).isZero();
+        assertThat(shell.out()).contains("3 topics are writable", "the last 66 s", "lag at failover unknown");
+    }
+
+    @Test
+    void onePartlyKnownLossMakesTheTotalUnknownAndKeepsWhatIsKnown() {
+        List<TopicResult> topics = IntStream.range(0, 3000)
+                .mapToObj(i -> {
+                    FailoverLoss loss = new FailoverLoss(-1, false, i == 7 ? 900 : 1, i != 7, i == 7 ? -1 : 500, 0);
+                    Map<String, String> findings = i == 2999 ? Map.of("transactions", "would be aborted") : Map.of();
+                    return TopicResult.of("t" + i, Errors.NONE, new StopForecast(1, loss, -1L, findings).toNotice(""));
+                })
+                .toList();
+        shell.cluster.dryRun =
+                CompletableFuture.completedFuture(new MirrorResponse((short) 0, null, topics, List.of()));
+        assertThat(run(shell, "failover prod --topics t.* --force --dry-run --bootstrap-server d:1"))
+                .isZero();
+        assertFits(visible(shell));
+        assertThat(shell.out())
+                .contains(
+                        "unknown, but at least 3,899",
+                        "t7 (900+)",
+                        "of unknown age",
+                        "t2999: would be aborted",
+                        "Next: kagami mirrors failover prod --topics 't.*' --force --bootstrap-server d:1\n");
+    }
+
+    @Test
+    void thePreviewOfALargePushSumsItsCostAndKeepsARareFinding() {
+        List<TopicResult> topics = IntStream.range(0, 3000)
+                .mapToObj(i -> {
+                    Notice cause =
+                            i == 2999 ? StatusCode.PUSH_RECREATES.of("it differs") : StatusCode.PUSH_BACKLOG.of(i, 1);
+                    return TopicResult.of("t" + i, Errors.NONE, cause);
+                })
+                .toList();
+        shell.cluster.dryRun =
+                CompletableFuture.completedFuture(new MirrorResponse((short) 0, null, topics, List.of()));
+        assertThat(run(shell, "push prod --topics all --dry-run")).isZero();
+        assertFits(visible(shell));
+        assertThat(shell.out()).containsSubsequence("in total", "4495501", "t2998: ", "t2999: ");
+    }
+
+    @Test
+    void aReceiptHasOneLineForEachPartition() {
+        new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
+        assertThat(run(shell, "receipt prod --by-partition")).isZero();
+        assertThat((shell.out() + shell.err()).lines()).allMatch(line -> line.length() <= 80);
+        assertThat(shell.out().lines().filter(line -> line.matches("\\w+-\\d +5000 +5001 +5000 +0\\+ +0")))
+                .hasSize(11);
+    }
+
+    @Test
+    void aSuggestionPutsAMirrorWithAHyphenAfterTheOptions() {
+        new Scenario(Kind.HEALTHY, 3).respond(shell.cluster, false);
+        assertThat(run(shell, "failover --topics all --bootstrap-server dr:1 -- -x"))
+                .isZero();
+        assertThat(shell.out()).endsWith("Next: kagami mirrors receipt --bootstrap-server dr:1 -- -x\n");
+    }
+}
