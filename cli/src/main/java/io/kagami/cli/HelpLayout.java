@@ -18,7 +18,7 @@ import picocli.CommandLine.Model.UsageMessageSpec;
 /** Orders every help page: subcommands or actions first, then options, then the examples in the command's footer. */
 final class HelpLayout {
     private static final int COLUMNS = 80;
-    private static final List<String> SHARED = List.of("--json", "--bootstrap-server", "--command-config");
+    private static final List<String> SHARED = List.of("--json", "--verbose", "--bootstrap-server", "--command-config");
 
     private HelpLayout() {}
 
