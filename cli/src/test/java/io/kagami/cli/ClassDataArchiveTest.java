@@ -125,6 +125,30 @@ class ClassDataArchiveTest {
         assertThat(files(installation)).hasSize(2);
     }
 
+    @ParameterizedTest
+    @ValueSource(strings = {"describe", "check", "failover", "--describe", "--check", "--stop"})
+    void aCommandOfAnOutageNeverWaitsForTheArchive(String action) throws Exception {
+        assertThat(launch("mirrors", action).mode()).isEqualTo("recording");
+        assertThat(launch("mirrors", action).mode()).isEqualTo("plain");
+        assertThat(dumps()).isEmpty();
+
+        assertThat(mode()).isEqualTo("archived");
+        assertThat(launch("mirrors", action).mode()).isEqualTo("archived");
+    }
+
+    @Test
+    void theWaitIsAnnouncedInATerminal() throws Exception {
+        assumeThat(Path.of("/usr/bin/script")).exists();
+        environment.put("LAUNCHER", installation.resolve("bin/kagami").toString());
+        List<String> inTerminal = List.of("/usr/bin/script", "-qec", "\"$LAUNCHER\" topics", "/dev/null");
+
+        assertThat(start(inTerminal).mode()).isEqualTo("recording");
+        assertThat(start(inTerminal).mode())
+                .startsWith("Preparing faster starts")
+                .endsWith("archived");
+        assertThat(start(inTerminal).mode()).isEqualTo("archived");
+    }
+
     @Test
     void aRunThatNeverConnectedIsNotArchived() throws Exception {
         environment.put("LOADED", "java/lang/Object");
@@ -252,11 +276,14 @@ class ClassDataArchiveTest {
     }
 
     private Launch launch(String... args) throws IOException {
+        return start(Stream.concat(Stream.of(installation.resolve("bin/kagami").toString()), Stream.of(args))
+                .toList());
+    }
+
+    private Launch start(List<String> command) throws IOException {
         Path out = Files.createTempFile(dir, "out", "");
         Path err = Files.createTempFile(dir, "err", "");
-        ProcessBuilder builder =
-                new ProcessBuilder(installation.resolve("bin/kagami").toString());
-        builder.command().addAll(List.of(args));
+        ProcessBuilder builder = new ProcessBuilder(command);
         builder.environment().clear();
         builder.environment().putAll(environment);
         Process process =
