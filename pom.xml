@@ -110,6 +110,8 @@
     <module.jvm></module.jvm>
     <!-- test JVMs per module; each takes seconds to warm up, so only modules that hold up the build use more -->
     <forkCount>1</forkCount>
+    <!-- when the third-party licences, the SBOM and the tarball are made; the launcher's build makes none of them -->
+    <release.phase>package</release.phase>
     <!-- the JUnit tag that the quick tier leaves out; see docs/internals/testing.md -->
     <test.excluded.tags>full</test.excluded.tags>
   </properties>
@@ -193,7 +195,6 @@
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-resources-plugin</artifactId><version>3.3.1</version></plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId><artifactId>maven-jar-plugin</artifactId><version>3.4.2</version>
-          <!-- the program says its version -->
           <configuration><archive><manifest><addDefaultImplementationEntries>true</addDefaultImplementationEntries></manifest></archive></configuration>
         </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-install-plugin</artifactId><version>3.1.4</version></plugin>
@@ -246,6 +247,10 @@
         </plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-dependency-plugin</artifactId><version>3.8.1</version></plugin>
         <plugin><groupId>org.apache.maven.plugins</groupId><artifactId>maven-enforcer-plugin</artifactId><version>3.5.0</version></plugin>
+        <!-- later versions of these two need Maven 3.9 -->
+        <plugin><groupId>io.github.git-commit-id</groupId><artifactId>git-commit-id-maven-plugin</artifactId><version>9.2.0</version></plugin>
+        <plugin><groupId>org.codehaus.mojo</groupId><artifactId>license-maven-plugin</artifactId><version>2.7.1</version></plugin>
+        <plugin><groupId>org.cyclonedx</groupId><artifactId>cyclonedx-maven-plugin</artifactId><version>2.9.3</version></plugin>
       </plugins>
     </pluginManagement>
     <plugins>
@@ -316,6 +321,7 @@
       <properties>
         <unlinted.directory>unlinted</unlinted.directory>
         <javac.warnings>-Xlint:none</javac.warnings>
+        <release.phase>none</release.phase>
         <spotless.check.skip>true</spotless.check.skip>
       </properties>
       <build>

@@ -3,6 +3,7 @@ import functools
 import hashlib
 import os
 import re
+import shutil
 import subprocess
 import sys
 from pathlib import Path
@@ -31,6 +32,14 @@ def jdk_version():
     return int(re.search(r"\d+", subprocess.check_output([jdk("java"), "--full-version"], text=True))[0])
 
 
+@functools.cache
+def commit():
+    """Empty in a source archive, and without git."""
+    if not Path(".git").exists() or not shutil.which("git"):
+        return ""
+    return subprocess.run(["git", "rev-parse", "HEAD"], stdout=subprocess.PIPE, text=True).stdout.strip()
+
+
 def is_active(profile):
     file, versions = profile.findtext("activation/file/exists"), profile.findtext("activation/jdk")
     return (file and Path(file).exists()) or (versions and jdk_version() >= int(versions.strip("[,)")))
@@ -43,6 +52,7 @@ def expand(module, text, overrides=()):
             values.update((each.tag, each.text) for each in profile.findall("properties/*"))
     values.update({
         "project.version": pom(".").findtext("version"),
+        "git.commit.id": commit(),
         "project.build.directory": OUTPUT,
         "project.build.finalName": module.name,
         "maven.multiModuleProjectDirectory": str(Path.cwd()),
@@ -67,7 +77,7 @@ def resolve():
     print("Resolving dependencies", file=sys.stderr)
     command = ["mvn", "-B", "-q", "-DoutputAbsoluteArtifactFilename", f"-DoutputFile={OUTPUT}/dependencies"]
     # Maven resolves a module of the same build only after its compile phase.
-    skipped = ["compile", "-Dmaven.main.skip", "-Dmaven.resources.skip", "-Denforcer.skip", "-pl", "!:format-check"]
+    skipped = ["compile", "-Dmaven.main.skip", "-Dmaven.resources.skip", "-Denforcer.skip", "-Dmaven.gitcommitid.skip", "-pl", "!:format-check"]
     for arguments in (skipped, ["-f", TOOLS]):
         if subprocess.call([*command, *arguments, "dependency:list"]):
             sys.exit(1)

@@ -7,11 +7,21 @@
     <fileSet>
       <directory>${project.basedir}/..</directory><outputDirectory>/</outputDirectory>
       <includes>
-        <include>LICENSE</include><include>README.md</include><include>docs/**</include>
+        <include>LICENSE</include><include>NOTICE</include><include>README.md</include><include>docs/**</include>
         <!-- the files that the manual links to -->
         <include>docker/README.md</include><include>docker/*.yml</include><include>docker/grafana/**</include>
         <include>docker/kagami.properties</include>
       </includes>
+    </fileSet>
+    <fileSet><directory>src/licenses</directory><outputDirectory>licenses</outputDirectory></fileSet>
+    <fileSet>
+      <directory>${project.build.directory}/release</directory><outputDirectory>/</outputDirectory>
+      <includes>
+        <include>sbom.cdx.json</include><include>licenses/THIRD-PARTY.txt</include>
+        <!-- leaves out the empty directories of jars without a text -->
+        <include>licenses/*/*</include>
+      </includes>
+      <fileMode>0644</fileMode>
     </fileSet>
   </fileSets>
   <dependencySets>

@@ -2,6 +2,7 @@ package io.kagami.protocol.client;
 
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.ApiVersionsAnswer;
+import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Transports;
 import io.kagami.protocol.client.ConnectionFaults.Fault;
@@ -45,7 +46,7 @@ final class Connecting {
      */
     private static final short FIRST_VERSION = 3;
 
-    private static final String SOFTWARE_VERSION = softwareVersion();
+    private static final String SOFTWARE_VERSION = BuildInfo.CURRENT.version();
 
     private final ClientOptions options;
     private final Node node;
@@ -343,10 +344,5 @@ final class Connecting {
 
     private ConnectionClosed closed(Fault why, Throwable cause) {
         return new ConnectFailed(node, why, cause);
-    }
-
-    private static String softwareVersion() {
-        String version = Connecting.class.getPackage().getImplementationVersion();
-        return version == null ? "dev" : version;
     }
 }
