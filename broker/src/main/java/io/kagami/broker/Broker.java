@@ -44,6 +44,7 @@ import io.kagami.log.LogDirectories;
 import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
 import io.kagami.protocol.status.StatusCode;
@@ -188,6 +189,7 @@ public final class Broker implements AutoCloseable {
         HungDisks hungDisks = HungDisks.ofCluster(diskWatch, cluster, network.channel());
         network.recoveredAt(cluster.image().incidents().recoveryIndex());
         live.adopt(cluster.image());
+        LOG.info("Kagami {}", BuildInfo.CURRENT.summary());
         applyHeapPlan();
         new ClusterMeters(cluster).bindTo(registry);
         Clocks clocks = clocks();
@@ -417,8 +419,7 @@ public final class Broker implements AutoCloseable {
     }
 
     private String describe() {
-        String version = Broker.class.getPackage().getImplementationVersion();
-        return "Kagami " + (version == null ? "(development)" : version) + ", node " + config.nodeId() + " of cluster "
+        return "Kagami " + BuildInfo.CURRENT.version() + ", node " + config.nodeId() + " of cluster "
                 + cluster.image().clusterId() + ", " + bound + ", transport "
                 + SystemPlatform.transport();
     }

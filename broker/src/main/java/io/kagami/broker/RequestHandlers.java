@@ -15,6 +15,7 @@ import io.kagami.broker.api.fetch.RackAwareReader;
 import io.kagami.broker.api.guard.GuardedApis;
 import io.kagami.broker.api.mirrors.CommandTable;
 import io.kagami.broker.api.mirrors.HungDiskHandler;
+import io.kagami.broker.api.mirrors.VersionHandler;
 import io.kagami.broker.api.produce.ForwardedWrites;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.api.security.MirrorAudit;
@@ -187,12 +188,13 @@ final class RequestHandlers {
         mirrors.retainLedger(options.ledgerRetentionMs(), node.clocks().settled());
         groups.openTransactions();
 
+        VersionHandler versions = new VersionHandler(cluster, calls, node.network()::requestController);
         CommandTable commands = new CommandTable(
                 cluster,
                 HungDiskHandler.around(
                         config.nodeId(), id -> cluster.applied().brokers().isActive(id), storage.hungDisks()),
                 config.cluster().interBrokerListener(),
-                mirrors.handlers(admission, options.lazyTopics(), nodes, services.scrubs()));
+                mirrors.handlers(admission, options.lazyTopics(), nodes, services.scrubs(), versions));
         families.add(commands.handlers());
         families.add(MetadataApis.handlers(cluster, metadataOptions, this::isReadable, admission));
         // These stop before the parts above, so that waiting requests still get their responses.

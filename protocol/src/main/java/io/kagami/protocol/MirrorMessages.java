@@ -7,6 +7,7 @@ import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.NodeScrub;
+import io.kagami.protocol.status.NodeVersion;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.SyncNotes;
 import java.nio.ByteBuffer;
@@ -311,6 +312,12 @@ public final class MirrorMessages {
     /** @param losses the cluster's unacknowledged lost ranges */
     public record ScrubResponse(
             short errorCode, @Nullable String errorMessage, List<NodeScrub> nodes, List<MirrorFinding> losses)
+            implements ResponseBody {}
+
+    /** @param forwarded whether a broker has sent it to a controller-only node, which then responds only for itself */
+    public record NodeVersionsRequest(boolean forwarded) implements Body {}
+
+    public record NodeVersionsResponse(short errorCode, @Nullable String errorMessage, List<NodeVersion> nodes)
             implements ResponseBody {}
 
     /**

@@ -20,6 +20,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesRequest;
 import io.kagami.protocol.MirrorMessages.NodeMessagesResponse;
+import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
+import io.kagami.protocol.MirrorMessages.NodeVersionsResponse;
 import io.kagami.protocol.MirrorMessages.PartitionEpochsResponse;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
@@ -77,9 +79,10 @@ public enum PrivateApi {
     PUSH_MIRROR_TOPICS(10026, 0, MirrorTopicsRequest.class, MirrorResponse.class),
     HAND_OVER_MIRROR_TOPICS(10027, 0, MirrorTopicsRequest.class, MirrorResponse.class),
     FORWARD_MIRROR_TOPICS(10028, 0, MirrorTopicsRequest.class, MirrorResponse.class),
-    /** Also on the controller listener, as the next one. */
+    /** Also on the controller listener, as the next two. */
     START_SCRUB(10029, 0, ScrubRequest.class, ScrubResponse.class),
-    DESCRIBE_SCRUB(10030, 0, ScrubRequest.class, ScrubResponse.class);
+    DESCRIBE_SCRUB(10030, 0, ScrubRequest.class, ScrubResponse.class),
+    DESCRIBE_NODE_VERSIONS(10031, 0, NodeVersionsRequest.class, NodeVersionsResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 

@@ -1,6 +1,8 @@
 package io.kagami.raft;
 
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * One node's view of the group. Only the leader knows the observers and the progress of other nodes.
@@ -53,5 +55,14 @@ public record Quorum(
             List<Peer> observers,
             String problem) {
         this(leaderId, leaderAddress, term, leading, voter, commitIndex, voters, List.of(), observers, problem);
+    }
+
+    /** The address of a voter, learner or observer. */
+    public Optional<String> addressOf(int nodeId) {
+        return Stream.of(voters, learners, observers)
+                .flatMap(List::stream)
+                .filter(peer -> peer.node().id() == nodeId)
+                .map(peer -> peer.node().address())
+                .findFirst();
     }
 }

@@ -7,6 +7,7 @@ import io.kagami.broker.api.mirrors.MirrorHandler;
 import io.kagami.broker.api.mirrors.PushHandler;
 import io.kagami.broker.api.mirrors.ScrubHandler;
 import io.kagami.broker.api.mirrors.StateHandler;
+import io.kagami.broker.api.mirrors.VersionHandler;
 import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
@@ -284,7 +285,8 @@ public final class BrokerMirrors implements AutoCloseable {
             ConfigAdmission admission,
             List<InspectionHandler.LazyTopic> lazyTopics,
             NodeCheck nodes,
-            ClusterScrub scrub) {
+            ClusterScrub scrub,
+            VersionHandler versions) {
         ScrubHandler scrubs = new ScrubHandler(cluster, scrub, damage());
         return new CommandTable.Handlers(
                 new MirrorHandler(cluster, engine, engine, admission),
@@ -302,6 +304,7 @@ public final class BrokerMirrors implements AutoCloseable {
                 new LedgerHandler(cluster, ledger),
                 new StateHandler(cluster, states, local),
                 scrubs,
+                versions,
                 calls::handle);
     }
 

@@ -137,7 +137,7 @@ public final class ClusterNetwork implements AutoCloseable {
     }
 
     /**
-     * Adds DescribeQuorum, DescribeCluster, AddRaftVoter, RemoveRaftVoter, StartScrub and DescribeScrub to the controller listener. Call it when the ACLs are loaded.
+     * Adds DescribeQuorum, DescribeCluster, AddRaftVoter, RemoveRaftVoter, StartScrub, DescribeScrub and DescribeNodeVersions to the controller listener. Call it when the ACLs are loaded.
      *
      * @param handler authorizes and handles those requests
      */

@@ -40,7 +40,8 @@ final class ControllerApis {
             ApiKeys.ADD_RAFT_VOTER.id,
             ApiKeys.REMOVE_RAFT_VOTER.id,
             PrivateApi.START_SCRUB.key(),
-            PrivateApi.DESCRIBE_SCRUB.key());
+            PrivateApi.DESCRIBE_SCRUB.key(),
+            PrivateApi.DESCRIBE_NODE_VERSIONS.key());
 
     private final PeerSettings settings;
     private final Supplier<String> clusterId;

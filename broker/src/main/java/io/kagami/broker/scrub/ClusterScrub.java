@@ -21,14 +21,12 @@ import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.NodeScrub.State;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
-import io.kagami.raft.Quorum;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeoutException;
 import java.util.function.BiFunction;
-import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /** Reaches the scrub of any node. A node that does not respond is a finding, never a failure. Thread-safe; nothing blocks. */
@@ -76,12 +74,7 @@ public final class ClusterScrub {
 
     /** Such a node has no inter-broker listener. */
     private CompletionStage<NodeScrub> sendToController(PrivateApi api, int node, long bytesPerSecond, long timeoutMs) {
-        Quorum quorum = cluster.quorum();
-        Optional<String> address = Stream.of(quorum.voters(), quorum.learners(), quorum.observers())
-                .flatMap(List::stream)
-                .filter(peer -> peer.node().id() == node)
-                .map(peer -> peer.node().address())
-                .findFirst();
+        Optional<String> address = cluster.quorum().addressOf(node);
         if (address.isEmpty()) {
             return CompletableFuture.completedFuture(absent(
                     node, State.UNREACHABLE, StatusCode.SCRUB_UNREACHABLE.of("it is neither a broker nor a voter")));

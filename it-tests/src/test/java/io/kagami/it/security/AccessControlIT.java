@@ -25,6 +25,7 @@ import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
@@ -137,6 +138,16 @@ class AccessControlIT {
         assertThat(kagami.audit("storage.scrub")).singleElement().asString().contains("\"User:scrubber\"");
     }
 
+    @Test
+    void theVersionsOfTheNodesNeedDescribeOnTheCluster() throws Exception {
+        try (Operator user = new Operator(kagami.scramClient("upgrader"))) {
+            assertThat(isDenied(user, PrivateApi.DESCRIBE_NODE_VERSIONS, "")).isTrue();
+            acls("--add --cluster --allow-principal User:upgrader --operation Describe")
+                    .ok();
+            assertThat(isDenied(user, PrivateApi.DESCRIBE_NODE_VERSIONS, "")).isFalse();
+        }
+    }
+
     private static boolean isDenied(Operator user, PrivateApi api, String mirror) {
         Body request =
                 switch (api) {
@@ -148,6 +159,7 @@ class AccessControlIT {
                     case READ_MIRROR_LEDGER -> new ReadMirrorLedgerRequest(false, mirror, List.of(), 0);
                     case ACKNOWLEDGE_MIRROR_LEDGER -> new AcknowledgeMirrorLedgerRequest(mirror, List.of());
                     case START_SCRUB, DESCRIBE_SCRUB -> new ScrubRequest(List.of(), 0);
+                    case DESCRIBE_NODE_VERSIONS -> new NodeVersionsRequest(false);
                     case READ_MIRROR_STATES -> new ReadMirrorStatesRequest(mirror, List.of());
                     case WRITE_MIRROR_STATES -> new WriteMirrorStatesRequest(mirror, List.of());
                     case READ_MIRROR_OFFSETS -> new ReadMirrorOffsetsRequest("source", List.of());

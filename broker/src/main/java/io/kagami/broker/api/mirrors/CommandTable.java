@@ -27,6 +27,7 @@ import io.kagami.protocol.MirrorMessages.DeleteClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.MirrorMessages.NodeVersionsRequest;
 import io.kagami.protocol.MirrorMessages.PlanClusterMirrorRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorOffsetsRequest;
@@ -58,6 +59,7 @@ public final class CommandTable {
             LedgerHandler ledger,
             StateHandler states,
             ScrubHandler scrubs,
+            VersionHandler versions,
             Handler nodeCalls) {}
 
     private record Command(Guard guard, String auditEvent, Handler handler) {}
@@ -161,6 +163,11 @@ public final class CommandTable {
                         Guard.cluster(DESCRIBE),
                         NOT_AUDITED,
                         on(ScrubRequest.class, request -> to.scrubs.handle(api, request)));
+            case DESCRIBE_NODE_VERSIONS ->
+                new Command(
+                        Guard.cluster(DESCRIBE),
+                        NOT_AUDITED,
+                        on(NodeVersionsRequest.class, request -> to.versions.handle(request)));
             case READ_MIRROR_STATES -> interBroker(NOT_AUDITED, on(ReadMirrorStatesRequest.class, to.states::read));
             case WRITE_MIRROR_STATES ->
                 interBroker("mirror.write-states", on(WriteMirrorStatesRequest.class, to.states::write));

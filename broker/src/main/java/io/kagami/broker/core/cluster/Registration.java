@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.protocol.BuildInfo;
 import java.util.Map;
 import org.apache.kafka.common.Uuid;
 
@@ -42,6 +43,20 @@ public record Registration(
     /** Whether the node's release has a scrub. */
     public boolean scrubs() {
         return version > VERSION_5;
+    }
+
+    /** Whether the node's release can report its version. */
+    public boolean reportsVersion() {
+        return version > VERSION_5;
+    }
+
+    /** The format version of the node's release; -1 below 7, and for a release after this one. */
+    public int formatVersion() {
+        return switch (version) {
+            case VERSION -> BuildInfo.CURRENT.formatVersion();
+            case VERSION_5 -> 7;
+            default -> -1;
+        };
     }
 
     public Registration {
