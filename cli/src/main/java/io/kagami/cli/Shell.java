@@ -21,14 +21,10 @@ import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.config.InvalidConfig;
-import java.io.IOException;
-import java.io.InputStream;
 import java.util.List;
-import java.util.Properties;
 import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.IVersionProvider;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
@@ -89,7 +85,7 @@ public final class Shell implements Runnable {
                 .addSubcommand(new ShellCommand(screen, clusters))
                 .addSubcommand(new CompletionCommand())
                 .addSubcommand(new HelpCommand())
-                .addSubcommand(new VersionCommand());
+                .addSubcommand(new VersionCommand(screen, clusters));
         provideVersion(line);
         HelpLayout.apply(line);
         line.setOut(screen.out());
@@ -123,7 +119,7 @@ public final class Shell implements Runnable {
     }
 
     private static void provideVersion(CommandLine command) {
-        command.getCommandSpec().versionProvider(new Version());
+        command.getCommandSpec().version(VersionCommand.RELEASE);
         command.getSubcommands().values().forEach(Shell::provideVersion);
     }
 
@@ -135,17 +131,5 @@ public final class Shell implements Runnable {
         StackTraceElement[] at = failure.getStackTrace();
         return text + " (" + failure.getClass().getSimpleName() + (at.length == 0 ? "" : " at " + at[0])
                 + "); this is a bug in the Kagami CLI, please report it";
-    }
-
-    /** Reads the version that the build wrote down. */
-    static final class Version implements IVersionProvider {
-        @Override
-        public String[] getVersion() throws IOException {
-            Properties properties = new Properties();
-            try (InputStream in = Shell.class.getResourceAsStream("version.properties")) {
-                properties.load(in);
-            }
-            return new String[] {"kagami " + properties.getProperty("version")};
-        }
     }
 }

@@ -10,7 +10,7 @@ class CommandSyntaxTest {
     private final ShellRun shell = new ShellRun();
 
     @ParameterizedTest
-    @ValueSource(strings = {"version", "-V", "mirrors -V", "server -V", "storage adopt -V", "salvage list --version"})
+    @ValueSource(strings = {"--version", "-V", "mirrors -V", "server -V", "storage adopt -V", "salvage list --version"})
     void everyCommandPrintsTheVersion(String line) {
         assertThat(shell.run(line.split(" "))).isZero();
         assertThat(shell.out()).matches("kagami \\d.*\n");
