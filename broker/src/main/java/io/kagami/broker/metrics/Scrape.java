@@ -12,6 +12,7 @@ import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.log.LogDirectory;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.security.CertificateExpiry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
 import io.micrometer.core.instrument.binder.jvm.JvmMemoryMetrics;
@@ -22,7 +23,6 @@ import io.micrometer.core.instrument.binder.system.UptimeMetrics;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -89,14 +89,17 @@ public final class Scrape implements AutoCloseable {
             bindJvm();
         }
         Samples samples = new Samples();
-        String version = Scrape.class.getPackage().getImplementationVersion();
         samples.add(
                 "kagami_build_info",
                 1,
+                "commit",
+                BuildInfo.CURRENT.commit(),
+                "format_version",
+                String.valueOf(BuildInfo.CURRENT.formatVersion()),
                 "java_version",
                 System.getProperty("java.version"),
                 "version",
-                Objects.requireNonNullElse(version, "development"));
+                BuildInfo.CURRENT.version());
         for (Consumer<Samples> collector : collectors) {
             try {
                 collector.accept(samples);

@@ -3,6 +3,7 @@ package io.kagami.broker.status;
 import io.kagami.broker.metrics.HttpReply;
 import io.kagami.broker.status.MirrorStatus.Failure;
 import io.kagami.broker.status.MirrorStatus.Label;
+import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
@@ -72,11 +73,12 @@ final class StatusHtml {
         html.addTrusted("<style>" + STYLE + "</style></head>\n");
         html.add(
                 """
-                <body><header><h1>Kagami</h1><p id="identity">Node {} · cluster {} · {}</p>
+                <body><header><h1>Kagami</h1><p id="identity">{} · node {} · cluster {} · {}</p>
                 <input id="filter" type="search" placeholder="Filter topics" aria-label="Filter topics" hidden></header>
                 <p id="offline" class="note error" role="alert" hidden>This node does not respond. The values below are out of date.</p>
                 <main>
                 """,
+                BuildInfo.CURRENT.summary(),
                 cluster.nodeId(),
                 cluster.clusterId() == null ? Figures.UNKNOWN : cluster.clusterId(),
                 now.truncatedTo(ChronoUnit.SECONDS));
