@@ -1,8 +1,10 @@
-# Kagami from a checkout: docker build -f docker/Dockerfile -t kagami .
+# Kagami from a checkout: docker build -f docker/Dockerfile --build-arg COMMIT=$(git rev-parse HEAD) -t kagami:0.8.0 .
 FROM maven:3.9-eclipse-temurin-17 AS build
 WORKDIR /src
 COPY . .
-RUN mvn -B -q -pl cli -am package -Dmaven.test.skip=true
+# The build context has no .git.
+ARG COMMIT=unknown
+RUN mvn -B -q -pl cli -am package -Dmaven.test.skip=true "-Dgit.commit.id=$COMMIT"
 
 FROM eclipse-temurin:17-jre
 # The Helm chart reads a pod's zone with curl, which not every release of the base image has.
@@ -16,6 +18,10 @@ COPY --from=build /src/cli/target/kagami /opt/kagami
 COPY docker/kagami.properties /etc/kagami/kagami.properties
 COPY docker/entrypoint.sh /entrypoint.sh
 COPY docker/healthcheck.sh /healthcheck.sh
+ARG COMMIT=unknown
+LABEL org.opencontainers.image.title="Kagami" \
+      org.opencontainers.image.version="0.8.0" \
+      org.opencontainers.image.revision="$COMMIT"
 ENV PATH=/opt/kagami/bin:$PATH
 USER kagami
 VOLUME /data

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerConfig;
 import io.kagami.it.support.Checkout;
+import io.kagami.protocol.BuildInfo;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -30,6 +31,16 @@ class DockerFilesTest {
         assertThat(config.advertised().get("NETWORK").host()).isEqualTo("kagami");
         assertThat(matches("Dockerfile", "^EXPOSE \\d+ (\\d+)"))
                 .containsExactly(String.valueOf(config.metricsListener().port()));
+    }
+
+    @Test
+    void theChartAndTheImageHaveTheVersionOfTheBuild() {
+        String version = BuildInfo.CURRENT.version();
+        assertThat(matches("helm/kagami/Chart.yaml", "^(?:version|appVersion): (\\S+)"))
+                .containsExactly(version, version);
+        assertThat(matches("Dockerfile", "(?:-t kagami:|image.version=\")([^\\s\"]+)"))
+                .containsExactly(version, version);
+        assertThat(matches("README.md", " kagami:(\\d+\\.\\S+)")).containsOnly(version);
     }
 
     @Test
