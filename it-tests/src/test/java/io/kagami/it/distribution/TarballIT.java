@@ -12,6 +12,8 @@ import io.kagami.it.support.RawComparer;
 import io.kagami.it.support.Seed;
 import io.kagami.it.support.SourceKafka;
 import io.kagami.it.support.Sources;
+import io.kagami.protocol.BuildInfo;
+import io.kagami.protocol.JsonText;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -21,6 +23,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -70,13 +74,63 @@ class TarballIT {
         return Cli.run(command.get(0), command.subList(1, command.size())).ok();
     }
 
+    private Path unpack() throws IOException {
+        Path installed = Files.createDirectory(dir.resolve("kagami"));
+        Cli.run("tar", List.of("-xzf", tarball().toString(), "--strip-components=1", "-C", installed.toString()))
+                .ok();
+        return installed;
+    }
+
+    @Test
+    void everyJarIsInTheSbomAndHasItsLicenceText() throws IOException {
+        Path installed = unpack();
+        assertThat(installed.resolve("NOTICE")).content().contains("licenses/THIRD-PARTY.txt");
+        assertThat(installed.resolve("LICENSE")).content().contains("Apache License");
+        assertThat(installed.resolve("licenses/kafka-clients/NOTICE"))
+                .content()
+                .contains("Apache Kafka");
+        List<String> listed = Files.readAllLines(installed.resolve("licenses/THIRD-PARTY.txt"));
+        Map<?, ?> sbom = (Map<?, ?>) JsonText.read(Files.readString(installed.resolve("sbom.cdx.json")));
+        assertThat(sbom.get("bomFormat")).isEqualTo("CycloneDX");
+
+        List<String> jars = new ArrayList<>(List.of("cli-" + BuildInfo.CURRENT.version() + ".jar"));
+        for (Object each : (List<?>) sbom.get("components")) {
+            Map<?, ?> component = (Map<?, ?>) each;
+            String name = (String) component.get("name");
+            Matcher classifier = Pattern.compile("classifier=([^&]+)").matcher((String) component.get("purl"));
+            jars.add(name + "-" + component.get("version") + (classifier.find() ? "-" + classifier.group(1) : "")
+                    + ".jar");
+            if (!component.get("group").equals("io.kagami")) {
+                String coordinates = component.get("group") + ":" + name + ":" + component.get("version");
+                List<String> entries = listed.stream()
+                        .filter(line -> line.contains(coordinates))
+                        .toList();
+                assertThat(entries).as(coordinates).isNotEmpty();
+                if (!entries.get(0).contains("(Apache-2.0)")) {
+                    assertThat(licenceTexts(installed, name))
+                            .as("licence texts of %s", name)
+                            .isNotEmpty();
+                }
+            }
+        }
+        assertThat(installed.resolve("lib").toFile().list()).containsExactlyInAnyOrderElementsOf(jars);
+    }
+
+    /** A directory serves every library whose name begins with its own, as {@code jline} does. */
+    private static List<Path> licenceTexts(Path installed, String library) throws IOException {
+        try (Stream<Path> files = Files.walk(installed.resolve("licenses"))) {
+            return files.filter(file -> file.endsWith("LICENSE.txt") || file.endsWith("LICENSE"))
+                    .filter(file ->
+                            library.startsWith(file.getParent().getFileName().toString()))
+                    .toList();
+        }
+    }
+
     @Test
     void itMirrorsAndVerifiesARealSource(SourceKafka source) throws IOException, InterruptedException {
         Fill.create(source.bootstrap(), TOPIC, 2, Map.of());
         Fill.everyKindOfBatch(source.bootstrap(), TOPIC, 2, Seed.random(TOPIC));
-        Path installed = Files.createDirectory(dir.resolve("kagami"));
-        Cli.run("tar", List.of("-xzf", tarball().toString(), "--strip-components=1", "-C", installed.toString()))
-                .ok();
+        Path installed = unpack();
         assertThat(installed.resolve("conf/kagami.service")).exists();
         Files.setPosixFilePermissions(dir, PosixFilePermissions.fromString("rwxr-xr-x"));
         Files.setPosixFilePermissions(installed, PosixFilePermissions.fromString("rwxr-xr-x"));
@@ -109,7 +163,9 @@ class TarballIT {
             server.destroy();
             assertThat(server.waitFor(SOON.toSeconds(), TimeUnit.SECONDS)).isTrue();
             assertThat(server.exitValue()).isIn(0, 143);
-            assertThat(Checkout.read(log)).doesNotContain("ERROR", "denied");
+            assertThat(Checkout.read(log))
+                    .containsPattern("Kagami \\S+ \\(commit \\w+, format version \\d+\\)")
+                    .doesNotContain("ERROR", "denied");
             assertThat(dir.resolve("no-home")).doesNotExist();
         } finally {
             server.destroyForcibly().waitFor();
