@@ -43,21 +43,27 @@
         <filtering>true</filtering>
       </resource>
     </resources>
-    <plugins>
-      <plugin>
-        <groupId>io.github.git-commit-id</groupId><artifactId>git-commit-id-maven-plugin</artifactId>
-        <executions><execution><id>commit</id><goals><goal>revision</goal></goals></execution></executions>
-        <configuration>
-          <dotGitDirectory>${project.basedir}/../.git</dotGitDirectory>
-          <!-- JGit does not support linked worktrees -->
-          <useNativeGit>true</useNativeGit>
-          <offline>true</offline>
-          <includeOnlyProperties><includeOnlyProperty>^git.commit.id$</includeOnlyProperty></includeOnlyProperties>
-          <!-- a source archive has no .git, and a machine may have no git -->
-          <failOnNoGitDirectory>false</failOnNoGitDirectory>
-          <failOnUnableToExtractRepoInfo>false</failOnUnableToExtractRepoInfo>
-        </configuration>
-      </plugin>
-    </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <!-- Without its own .git, a source archive would get the commit of whichever repository it was unpacked into. -->
+      <id>checkout</id>
+      <activation><file><exists>${basedir}/../.git</exists></file></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId><artifactId>buildnumber-maven-plugin</artifactId>
+            <executions><execution><id>commit</id><goals><goal>create</goal></goals></execution></executions>
+            <configuration>
+              <!-- only selects git; nothing is fetched -->
+              <scmConnectionUrl>scm:git:file:///</scmConnectionUrl>
+              <buildNumberPropertyName>git.commit.id</buildNumberPropertyName>
+              <revisionOnScmFailure>unknown</revisionOnScmFailure>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

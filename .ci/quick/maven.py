@@ -77,7 +77,7 @@ def resolve():
     print("Resolving dependencies", file=sys.stderr)
     command = ["mvn", "-B", "-q", "-DoutputAbsoluteArtifactFilename", f"-DoutputFile={OUTPUT}/dependencies"]
     # Maven resolves a module of the same build only after its compile phase.
-    skipped = ["compile", "-Dmaven.main.skip", "-Dmaven.resources.skip", "-Denforcer.skip", "-Dmaven.gitcommitid.skip", "-pl", "!:format-check"]
+    skipped = ["compile", "-Dmaven.main.skip", "-Dmaven.resources.skip", "-Denforcer.skip", "-Dmaven.buildNumber.skip", "-pl", "!:format-check"]
     for arguments in (skipped, ["-f", TOOLS]):
         if subprocess.call([*command, *arguments, "dependency:list"]):
             sys.exit(1)
