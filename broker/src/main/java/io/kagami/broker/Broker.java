@@ -157,6 +157,7 @@ public final class Broker implements AutoCloseable {
     }
 
     private void start(Map<String, Map<String, String>> scramUsers) throws IOException {
+        LOG.info("Kagami {}", BuildInfo.CURRENT.summary());
         config.warnings().forEach(LOG::warn);
         diskWatch = started.add(
                 "disk watch",
@@ -189,7 +190,6 @@ public final class Broker implements AutoCloseable {
         HungDisks hungDisks = HungDisks.ofCluster(diskWatch, cluster, network.channel());
         network.recoveredAt(cluster.image().incidents().recoveryIndex());
         live.adopt(cluster.image());
-        LOG.info("Kagami {}", BuildInfo.CURRENT.summary());
         applyHeapPlan();
         new ClusterMeters(cluster).bindTo(registry);
         Clocks clocks = clocks();
