@@ -86,9 +86,7 @@ class TarballIT {
         Path installed = unpack();
         assertThat(installed.resolve("NOTICE")).content().contains("licenses/THIRD-PARTY.txt");
         assertThat(installed.resolve("LICENSE")).content().contains("Apache License");
-        assertThat(installed.resolve("licenses/kafka-clients/NOTICE"))
-                .content()
-                .contains("Apache Kafka");
+        assertThat(installed.resolve("licenses/kafka-clients/NOTICE")).content().contains("Apache Kafka");
         List<String> listed = Files.readAllLines(installed.resolve("licenses/THIRD-PARTY.txt"));
         Map<?, ?> sbom = (Map<?, ?>) JsonText.read(Files.readString(installed.resolve("sbom.cdx.json")));
         assertThat(sbom.get("bomFormat")).isEqualTo("CycloneDX");
