@@ -2,7 +2,7 @@
 <project xmlns="http://maven.apache.org/POM/4.0.0" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
   <modelVersion>4.0.0</modelVersion>
-  <parent><groupId>io.kagami</groupId><artifactId>kagami</artifactId><version>0.1.0-SNAPSHOT</version></parent>
+  <parent><groupId>io.kagami</groupId><artifactId>kagami</artifactId><version>0.8.0</version></parent>
   <artifactId>protocol</artifactId>
   <name>Kagami protocol</name>
   <description>Speak Kafka, as server and as client</description>
@@ -34,4 +34,36 @@
     <dependency><groupId>org.bitbucket.b_c</groupId><artifactId>jose4j</artifactId><scope>runtime</scope></dependency>
     <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-api</artifactId></dependency>
   </dependencies>
+
+  <build>
+    <resources>
+      <resource><directory>src/main/resources</directory></resource>
+      <resource>
+        <directory>src/main/versioned</directory>
+        <filtering>true</filtering>
+      </resource>
+    </resources>
+  </build>
+
+  <profiles>
+    <profile>
+      <!-- Without its own .git, a source archive would get the commit of whichever repository it was unpacked into. -->
+      <id>checkout</id>
+      <activation><file><exists>${basedir}/../.git</exists></file></activation>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.codehaus.mojo</groupId><artifactId>buildnumber-maven-plugin</artifactId>
+            <executions><execution><id>commit</id><goals><goal>create</goal></goals></execution></executions>
+            <configuration>
+              <!-- only selects git; nothing is fetched -->
+              <scmConnectionUrl>scm:git:file:///</scmConnectionUrl>
+              <buildNumberPropertyName>git.commit.id</buildNumberPropertyName>
+              <revisionOnScmFailure>unknown</revisionOnScmFailure>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+  </profiles>
 </project>

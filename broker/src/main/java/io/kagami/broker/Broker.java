@@ -44,6 +44,7 @@ import io.kagami.log.LogDirectories;
 import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
 import io.kagami.protocol.status.StatusCode;
@@ -156,6 +157,7 @@ public final class Broker implements AutoCloseable {
     }
 
     private void start(Map<String, Map<String, String>> scramUsers) throws IOException {
+        LOG.info("Kagami {}", BuildInfo.CURRENT.summary());
         config.warnings().forEach(LOG::warn);
         diskWatch = started.add(
                 "disk watch",
@@ -417,8 +419,7 @@ public final class Broker implements AutoCloseable {
     }
 
     private String describe() {
-        String version = Broker.class.getPackage().getImplementationVersion();
-        return "Kagami " + (version == null ? "(development)" : version) + ", node " + config.nodeId() + " of cluster "
+        return "Kagami " + BuildInfo.CURRENT.version() + ", node " + config.nodeId() + " of cluster "
                 + cluster.image().clusterId() + ", " + bound + ", transport "
                 + SystemPlatform.transport();
     }
