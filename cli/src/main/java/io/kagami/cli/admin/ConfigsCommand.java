@@ -38,7 +38,7 @@ abstract class ConfigsCommand extends AdminCommand {
             name = "configs",
             description =
                     "Describe or alter the configs of a topic, broker or mirror. Changes take effect without a restart.",
-            customSynopsis = "kagami configs (COMMAND | ACTION) [OPTIONS]",
+            customSynopsis = "kagami configs [COMMAND | ACTION] [OPTIONS]",
             footer = {
                 "  kagami configs describe --topic orders --all",
                 "  kagami configs alter --topic orders --add-config retention.ms=604800000",
