@@ -3,8 +3,10 @@ package io.kagami.cli;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
@@ -25,6 +27,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -49,6 +52,7 @@ final class Scenario {
     private final boolean dead;
     private final Map<String, Integer> partitions = new LinkedHashMap<>();
     private final Notice source;
+    private Predicate<String> stopped = topic -> false;
 
     Scenario(Kind kind, int topics) {
         this.kind = kind;
@@ -69,6 +73,12 @@ final class Scenario {
         cluster.answers.put(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
                 new DescribeClusterMirrorsResponse(OK, null, null, List.of(description()), List.of(), List.of()));
+        cluster.answers.put(
+                PrivateApi.LIST_CLUSTER_MIRRORS,
+                new ListClusterMirrorsResponse(
+                        OK,
+                        null,
+                        List.of(new MirrorListing("prod", partitions.size(), "id", "kafka1:9092", null, null))));
         cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, check());
         List<Notice> notices = dead
                 ? List.of(StatusCode.STOP_WITHOUT_SOURCE
@@ -92,6 +102,14 @@ final class Scenario {
                 .toList();
         cluster.answers.put(
                 PrivateApi.READ_MIRROR_LEDGER, new ReadMirrorLedgerResponse(OK, null, receipts, -1, List.of()));
+    }
+
+    /** From now on the mirror describes these topics as stopped, and the others as mirrored. */
+    void stop(FakeCluster cluster, Predicate<String> topics) {
+        stopped = topics;
+        cluster.answers.put(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsResponse(OK, null, null, List.of(description()), List.of(), List.of()));
     }
 
     private Stream<String> names() {
@@ -168,14 +186,15 @@ final class Scenario {
 
     private MirrorTopicDescription topic(String name) {
         long lag = dead ? -1 : 0;
+        String state = stopped.test(name) ? "STOPPED" : "MIRRORING";
         return new MirrorTopicDescription(
                 name,
                 Uuid.ZERO_UUID,
-                "MIRRORING",
+                state,
                 List.of("id"),
                 IntStream.range(0, partitions.get(name))
                         .mapToObj(i -> Described.partition(
-                                i, "MIRRORING", 0, 5000, 0, 5000, lag, lag, lag, risk().windowMs(), 0, 0, null))
+                                i, state, 0, 5000, 0, 5000, lag, lag, lag, risk().windowMs(), 0, 0, null))
                         .toList());
     }
 

@@ -52,7 +52,9 @@ class ScreensTest {
         // The guides show the healthy receipt after a migration, and the healthy preview and result in a drill.
         boolean drain = kind == Kind.REFUSED_DRAIN || name.equals("receipt-healthy");
         ShellRun shell = new ShellRun();
-        new Scenario(kind, topics).respond(shell.cluster, drain);
+        Scenario scenario = new Scenario(kind, topics);
+        scenario.respond(shell.cluster, drain);
+        scenario.stop(shell.cluster, topic -> parts[0].equals("receipt"));
         String stop = (drain ? "drain" : "failover") + " prod --topics all";
         StringBuilder prompt = new StringBuilder();
         shell.keyboard = question -> {
@@ -194,6 +196,56 @@ class ScreensTest {
         assertThat(run(shell, "push prod --topics all --dry-run")).isZero();
         assertFits(visible(shell));
         assertThat(shell.out()).containsSubsequence("in total", "4495501", "t2998: ", "t2999: ");
+    }
+
+    @Test
+    void aReceiptDoesNotCountTopicsThatAreMirroredAgain() {
+        Scenario scenario = new Scenario(Kind.HEALTHY, 3);
+        scenario.respond(shell.cluster, true);
+        scenario.stop(shell.cluster, "orders"::equals);
+
+        assertThat(run(shell, "receipt prod")).isZero();
+        assertThat(shell.out()).startsWith("1 topic failed over").containsPattern("Mirrored again +clicks, payments");
+    }
+
+    @Test
+    void describeNamesTheTopicsWhoseEarlierLossItShows() {
+        Scenario scenario = new Scenario(Kind.DEAD_SOURCE, 3);
+        scenario.respond(shell.cluster, false);
+        scenario.stop(shell.cluster, "clicks"::equals);
+
+        assertThat(run(shell, "describe prod")).isZero();
+        assertThat(shell.out()).containsPattern("Failed over +clicks;").doesNotContain("Records lost");
+    }
+
+    @Test
+    void manyKindsOfLongFindingsFitAndShowWhereTheyAreCut() {
+        new Scenario(Kind.HEALTHY, 3).respond(shell.cluster, false);
+        CheckClusterMirrorResponse checked =
+                (CheckClusterMirrorResponse) shell.cluster.answers.get(PrivateApi.CHECK_CLUSTER_MIRROR);
+        List<MirrorFinding> findings = Stream.of(FindingKind.values())
+                .limit(8)
+                .map(kind -> kind.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("a long reason ".repeat(30))))
+                .toList();
+        shell.cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, checked.with(null, findings));
+
+        assertThat(run(shell, "check prod")).isOne();
+        assertFits(shell.out());
+        assertThat(shell.out().lines().filter(line -> line.endsWith(" ..."))).hasSize(8);
+    }
+
+    @Test
+    void aResultDoesNotRepeatTheNotesOfItsPreview() {
+        MirrorResponse response = new MirrorResponse(
+                (short) 0,
+                null,
+                List.of(TopicResult.of("orders", Errors.NONE, StatusCode.FORWARD_NO_DELETIONS.of())),
+                List.of());
+        shell.cluster.answers.put(PrivateApi.FORWARD_MIRROR_TOPICS, response);
+        shell.keyboard = question -> "y";
+
+        assertThat(run(shell, "forward prod --topics orders")).isZero();
+        assertThat(shell.out()).containsOnlyOnce("DeleteRecords");
     }
 
     @Test

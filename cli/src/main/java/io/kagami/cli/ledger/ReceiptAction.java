@@ -4,16 +4,22 @@ import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsRequest;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
 import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -69,7 +75,7 @@ public final class ReceiptAction extends MirrorAction {
                     last.values().stream().filter(HandoverReceipts::isHandover).toList();
             last.values().removeIf(HandoverReceipts::isHandover);
             if (!last.isEmpty()) {
-                printFailovers(last);
+                printFailovers(last, isConcise() ? mirroredAgain(last.keySet()) : List.of());
             }
             if (!handovers.isEmpty()) {
                 print(last.isEmpty() ? List.of() : List.of(""));
@@ -87,18 +93,41 @@ public final class ReceiptAction extends MirrorAction {
                 .forEach(line -> screen.fit(line).forEach(screen.terminal().out()::println));
     }
 
-    private void printFailovers(Map<String, Map<String, Object>> last) {
+    /** The topics that were restored or started since their receipt. The ledger outlives its mirror. */
+    private List<String> mirroredAgain(Set<String> topics) {
+        return lookUp(wire ->
+                        exists(wire, mirror) ? wire.describeMirrors(List.of(mirror)) : List.<MirrorDescription>of())
+                .orElse(List.of())
+                .stream()
+                .flatMap(described -> TopicSummary.mirrored(described).stream())
+                .filter(topic -> topic.role() != TopicSummary.Role.STOPPED && topics.contains(topic.name()))
+                .map(TopicSummary::name)
+                .sorted()
+                .toList();
+    }
+
+    /** An earlier failover, such as a drill, is left out of the total unless there is no other. */
+    private Answer summary(Map<String, Map<String, Object>> last, List<String> mirroredAgain) {
+        Map<String, Map<String, Object>> current = new TreeMap<>(last);
+        mirroredAgain.forEach(current::remove);
+        Answer answer = new ReceiptSummary(current.isEmpty() ? last : current).answer(screen);
+        return mirroredAgain.isEmpty()
+                ? answer
+                : answer.fact(
+                        "Mirrored again",
+                        TopicNotes.names(mirroredAgain)
+                                + (current.isEmpty() ? "" : "; not counted above, but shown with --verbose"));
+    }
+
+    private void printFailovers(Map<String, Map<String, Object>> last, List<String> mirroredAgain) {
         String offsets = suggest("receipt", List.of(mirror), given("--topics", "--exclude") + " --by-partition");
         if (isConcise() && byPartition) {
-            print(new ReceiptSummary(last).answer(screen).lines(0));
+            print(summary(last, mirroredAgain).lines(0));
             print(List.of(""));
             print(LedgerRows.offsets(last.values()).lines());
             printNote(OFFSETS_LEGEND + " A + means that the source may have had more records.");
         } else if (isConcise()) {
-            print(new ReceiptSummary(last)
-                    .answer(screen)
-                    .next("For the offsets", offsets)
-                    .lines(0));
+            print(summary(last, mirroredAgain).next("For the offsets", offsets).lines(0));
         } else if (screen.live() && !byPartition) {
             print(new ReceiptSummary(last).lines(screen));
             print(List.of("For offsets, run: " + offsets));
@@ -117,13 +146,20 @@ public final class ReceiptAction extends MirrorAction {
         }
     }
 
+    private static boolean exists(Wire wire, String mirror) {
+        return wire
+                .mirrors(
+                        PrivateApi.LIST_CLUSTER_MIRRORS,
+                        new ListClusterMirrorsRequest(),
+                        ListClusterMirrorsResponse.class)
+                .mirrors()
+                .stream()
+                .anyMatch(each -> each.mirror().equals(mirror));
+    }
+
     /** A mirror that was deleted is known by what the ledger has of it. */
     static void requireKnown(Wire wire, String mirror) {
-        ListClusterMirrorsResponse answer = wire.mirrors(
-                PrivateApi.LIST_CLUSTER_MIRRORS, new ListClusterMirrorsRequest(), ListClusterMirrorsResponse.class);
-        boolean[] known = {
-            answer.mirrors().stream().anyMatch(each -> each.mirror().equals(mirror))
-        };
+        boolean[] known = {exists(wire, mirror)};
         if (!known[0]) {
             new Ledger(wire).receipts(mirror, topic -> true, receipt -> known[0] = true);
         }

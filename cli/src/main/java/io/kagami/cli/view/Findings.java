@@ -13,6 +13,7 @@ import java.util.Set;
 public final class Findings {
     private static final int SHOWN_PER_KIND = 10;
     private static final int SHORTENED_LINES = 3;
+    private static final String ELLIPSIS = " ...";
 
     /** The subjects by kind and text. */
     private final Map<String, Map<String, Set<String>>> kinds = new LinkedHashMap<>();
@@ -30,7 +31,15 @@ public final class Findings {
         add(notice.code(), subject, notice.text());
     }
 
-    /** Exceeds the rows only if the first findings of all kinds do. */
+    /** Drops the findings that the other has too, with the same subjects. */
+    public void removeAll(Findings shown) {
+        shown.kinds.forEach((kind, texts) -> kinds.computeIfPresent(kind, (key, own) -> {
+            own.entrySet().removeAll(texts.entrySet());
+            return own.isEmpty() ? null : own;
+        }));
+    }
+
+    /** Exceeds the rows only if there are more kinds than rows. */
     List<String> lines(Screen screen, int rows) {
         List<List<List<String>>> wrapped = kinds.values().stream()
                 .map(texts -> texts.entrySet().stream()
@@ -44,20 +53,38 @@ public final class Findings {
                 return lines;
             }
         }
-        return select(wrapped, 1, SHORTENED_LINES);
+        for (int linesEach = SHORTENED_LINES; linesEach > 1; linesEach--) {
+            List<String> lines = select(wrapped, 1, linesEach);
+            if (Answer.height(screen, lines) <= rows) {
+                return lines;
+            }
+        }
+        return select(wrapped, 1, 1);
     }
 
     private List<String> select(List<List<List<String>>> wrapped, int perKind, int linesEach) {
         List<List<String>> shown =
                 wrapped.stream().flatMap(kind -> kind.stream().limit(perKind)).toList();
         List<String> lines = new ArrayList<>();
-        shown.forEach(finding -> lines.addAll(finding.subList(0, Math.min(linesEach, finding.size()))));
+        shown.forEach(finding -> lines.addAll(shorten(finding, linesEach)));
         int omitted = kinds.values().stream().mapToInt(Map::size).sum() - shown.size();
         if (omitted > 0) {
             lines.add("... and " + Numbers.count(omitted) + " more like these; see --verbose or --json");
         } else if (shown.stream().anyMatch(finding -> finding.size() > linesEach)) {
             lines.add("... long findings are shortened; see --verbose or --json");
         }
+        return lines;
+    }
+
+    /** Words of the last line make room for an ellipsis. */
+    private static List<String> shorten(List<String> finding, int linesMax) {
+        if (finding.size() <= linesMax) {
+            return finding;
+        }
+        List<String> lines = new ArrayList<>(finding.subList(0, linesMax));
+        String last = lines.get(linesMax - 1);
+        int end = last.lastIndexOf(' ', last.length() - ELLIPSIS.length());
+        lines.set(linesMax - 1, last.substring(0, Math.max(end, 1)) + ELLIPSIS);
         return lines;
     }
 

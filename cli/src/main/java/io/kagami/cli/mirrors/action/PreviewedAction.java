@@ -30,6 +30,9 @@ public abstract class PreviewedAction extends TopicsAction {
     @Mixin
     private Confirmation confirmation;
 
+    /** The preview on the screen, whose notes the result does not repeat. */
+    private Optional<MirrorResponse> confirmed = Optional.empty();
+
     protected PreviewedAction(Screen screen, Clusters clusters, PrivateApi api, String verb) {
         super(screen, clusters, api, verb);
     }
@@ -59,9 +62,11 @@ public abstract class PreviewedAction extends TopicsAction {
 
     /** The screen for the result. */
     protected Answer outcome(MirrorResponse response) {
-        return new ChangeScreen(response)
-                .outcome(screen, mirror, verb())
-                .next(suggest("describe", List.of(mirror), ""));
+        ChangeScreen change = new ChangeScreen(response);
+        Answer answer = change.outcome(screen, mirror, verb());
+        confirmed.filter(preview -> change.refused().isEmpty()).ifPresent(preview -> answer.findings()
+                .removeAll(forecast(preview).findings()));
+        return answer.next(suggest("describe", List.of(mirror), ""));
     }
 
     /** This command, without {@code --dry-run}, and with its prompt. */
@@ -110,6 +115,7 @@ public abstract class PreviewedAction extends TopicsAction {
                 return report(result, preview.get());
             }
             confirm(result, preview);
+            confirmed = preview.filter(this::hasScreen);
         }
         return report(result, send(request(dryRun ? dryRunOptions() : options())));
     }

@@ -60,7 +60,13 @@ public final class MirrorScreen {
         topics.stream()
                 .filter(topic -> topic.role() == TopicSummary.Role.STOPPED && topic.hasFailedOver())
                 .forEach(topic -> lost.put(topic.name(), topic.loss()));
-        if (!lost.isEmpty()) {
+        if (!lost.isEmpty() && isMirroring()) {
+            // Beside the records at risk, the loss must not read as that of the whole mirror.
+            answer.fact(
+                    "Failed over",
+                    TopicNotes.names(List.copyOf(lost.keySet())) + "; records lost then: "
+                            + LossFacts.records(LossFacts.total(lost.values())));
+        } else if (!lost.isEmpty()) {
             LossFacts.addLoss(answer, lost);
         }
         if (outage && !mirror.forwards().isEmpty()) {
