@@ -3,6 +3,7 @@ package io.kagami.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.Scenario.Kind;
+import io.kagami.cli.mirrors.report.Outage;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -246,6 +247,55 @@ class ScreensTest {
 
         assertThat(run(shell, "forward prod --topics orders")).isZero();
         assertThat(shell.out()).containsOnlyOnce("DeleteRecords");
+    }
+
+    @Test
+    void aPreviewWithoutAQuorumPromisesNoFailover() {
+        new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
+        Notice quorum = StatusCode.QUORUM_UNAVAILABLE.of("Start node 2");
+        shell.cluster.dryRun = shell.cluster.dryRun.thenApply(body -> new MirrorResponse(
+                (short) 0, null, ((MirrorResponse) body).topics(), List.of(quorum.text()), null, List.of(quorum)));
+
+        run(shell, "failover prod --topics all --dry-run");
+        assertThat(shell.out())
+                .contains(Outage.NO_QUORUM, "Start node 2", "Next: kagami mirrors check prod")
+                .doesNotContain("is possible", "become writable");
+    }
+
+    @Test
+    void aResultSetsApartTheTopicsThatWereStoppedBefore() {
+        new Scenario(Kind.HEALTHY, 3).respond(shell.cluster, false);
+        MirrorResponse all = (MirrorResponse) shell.cluster.answers.get(PrivateApi.STOP_MIRROR_TOPICS);
+        List<TopicResult> topics = new ArrayList<>(all.topics());
+        Notice earlier = StatusCode.ALREADY_STOPPED.of("noon", "drained");
+        topics.set(
+                1,
+                new TopicResult(
+                        "orders",
+                        (short) 0,
+                        earlier.text(),
+                        List.of(earlier),
+                        topics.get(1).loss()));
+        shell.cluster.answers.put(PrivateApi.STOP_MIRROR_TOPICS, all.with(topics, List.of()));
+
+        assertThat(run(shell, "failover prod --topics all --yes")).isZero();
+        assertThat(shell.out())
+                .contains("2 topics are writable: clicks, payments\n")
+                .containsPattern("Stopped before +orders");
+    }
+
+    @Test
+    void aCheckAfterTheFailoverSuggestsNoOther() {
+        Scenario scenario = new Scenario(Kind.DEAD_SOURCE, 3);
+        scenario.respond(shell.cluster, false);
+        scenario.stop(shell.cluster, topic -> true);
+        MirrorFinding none = FindingKind.NO_MATCH.of(Severity.ERROR, StatusCode.NO_ACTIVE_TOPIC.of());
+        shell.cluster.answers.put(
+                PrivateApi.CHECK_CLUSTER_MIRROR,
+                new CheckClusterMirrorResponse((short) 0, null, 0, 0, -1, List.of(none), null));
+
+        assertThat(run(shell, "check prod")).isOne();
+        assertThat(shell.out()).contains("already failed over").endsWith("Next: kagami mirrors receipt prod\n");
     }
 
     @Test

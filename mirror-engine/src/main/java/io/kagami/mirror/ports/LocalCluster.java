@@ -159,4 +159,7 @@ public interface LocalCluster {
 
     /** Names the full disks of the cluster and the remedy; empty if there is none. */
     Optional<String> fullDisks();
+
+    /** Why the metadata quorum has no leader, with the remedy; empty if it has one. */
+    Optional<String> quorumProblem();
 }

@@ -355,6 +355,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     }
 
     @Override
+    public Optional<String> quorumProblem() {
+        return Optional.of(cluster.quorum().problem()).filter(problem -> !problem.isEmpty());
+    }
+
+    @Override
     public Optional<String> fullDisks() {
         return fullDisks.get().describe();
     }

@@ -8,10 +8,12 @@ import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
+import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
@@ -20,6 +22,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -70,9 +73,16 @@ public final class CheckAction extends MirrorAction {
     private Answer answer(CheckClusterMirrorResponse checked) {
         CheckScreen check = new CheckScreen(checked);
         List<String> name = List.of(mirror);
-        Answer answer = check.answer(screen, mirror, maxLag(), lookUp(wire -> MirrorRows.only(
-                        wire.describeMirrors(name), selection.filter(), false)
-                .get(0)));
+        Optional<MirrorDescription> described =
+                lookUp(wire -> MirrorRows.only(wire.describeMirrors(name), selection.filter(), false)
+                        .get(0));
+        if (checked.topics() == 0
+                && described
+                        .filter(each -> new MirrorSummary(each).hasFailedOver())
+                        .isPresent()) {
+            return check.afterFailover(screen, mirror).next(suggest("receipt", name, given("--topics", "--exclude")));
+        }
+        Answer answer = check.answer(screen, mirror, maxLag(), described);
         String topics = (selection.topics().isEmpty() ? " --topics all" : "") + given("--topics", "--exclude");
         if (check.isOutage()) {
             return answer.next(

@@ -80,6 +80,16 @@ final class CheckScreen {
         }
         LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()).map(ageMs -> orKnown(ageMs, described)));
         source.ifPresent(state -> answer.fact("Source", Outage.cause(state)));
+        return withFindings(answer);
+    }
+
+    /** For selected topics that have all failed over. */
+    Answer afterFailover(Screen screen, String mirror) {
+        return withFindings(
+                new Answer(screen).verdict("The selected topics of mirror " + mirror + " have already failed over."));
+    }
+
+    private Answer withFindings(Answer answer) {
         for (MirrorFinding finding : findings) {
             String kind = finding.kind()
                     + (finding.notice() == null ? "" : finding.notice().code());

@@ -81,6 +81,9 @@ public final class MirrorScreen {
             }
             answer.fact("Source", Outage.cause(health.source()));
         }
+        if (Outage.lacksQuorum(health.notes())) {
+            answer.verdict(Outage.NO_QUORUM);
+        }
         addFindings(answer.findings());
         MirrorRows.ledgerEntries(mirror)
                 .ifPresent(text -> answer.findings().add("ledger", null, text + "; run `" + ledgerCommand + "`"));

@@ -27,7 +27,14 @@ public final class Outage {
             StatusCode.FORWARD_UNAVAILABLE,
             StatusCode.DRAIN_BLOCKED);
 
+    /** The verdict if the destination has an outage of its own. */
+    public static final String NO_QUORUM = "Kagami's metadata quorum has no leader, so no topic can fail over now.";
+
     private Outage() {}
+
+    public static boolean lacksQuorum(List<Notice> notices) {
+        return notices.stream().anyMatch(notice -> notice.is(StatusCode.QUORUM_UNAVAILABLE));
+    }
 
     public static boolean explains(Notice notice) {
         return CONSEQUENCES.stream().anyMatch(notice::is);

@@ -16,6 +16,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /** What a failover and a drain share: their screens lead with the topics that become writable, and the loss. */
 abstract class StopAction extends OperationAction {
@@ -29,16 +30,20 @@ abstract class StopAction extends OperationAction {
     @Override
     protected Answer forecast(MirrorResponse response) {
         StopPreview preview = new StopPreview(response, drain);
-        return preview.hasFigures() ? preview.answer(screen) : super.forecast(response);
+        return preview.hasFigures() || preview.lacksQuorum() ? preview.answer(screen) : super.forecast(response);
     }
 
     @Override
     protected boolean statesConsequence(MirrorResponse response) {
-        return new StopPreview(response, drain).hasFigures();
+        StopPreview preview = new StopPreview(response, drain);
+        return preview.hasFigures() && !preview.lacksQuorum();
     }
 
     @Override
     protected String afterDryRun(MirrorResponse response) {
+        if (new StopPreview(response, drain).lacksQuorum()) {
+            return suggest("check", List.of(mirror), given("--topics", "--exclude"));
+        }
         return drain && new StopPreview(response, true).isOutage()
                 ? suggest("failover", List.of(mirror), given("--topics", "--exclude"))
                 : repetition();
@@ -58,10 +63,19 @@ abstract class StopAction extends OperationAction {
         }
         change.addRefusals(answer.findings());
         change.addWarnings(answer.findings(), notice -> true);
-        if (!writable.isEmpty()) {
-            answer.verdict(Numbers.of(writable.size(), "topic") + (writable.size() == 1 ? " is" : " are")
-                    + " writable: " + ChangeScreen.names(writable));
-            addCost(answer, writable);
+        // A topic that was migrated earlier must not be taken for one that this command has stopped.
+        Map<Boolean, List<TopicResult>> earlier = writable.stream()
+                .collect(Collectors.partitioningBy(
+                        topic -> topic.causes().stream().anyMatch(cause -> cause.is(StatusCode.ALREADY_STOPPED))));
+        boolean repeated = earlier.get(false).isEmpty();
+        List<TopicResult> counted = earlier.get(repeated);
+        if (!counted.isEmpty()) {
+            answer.verdict(Numbers.of(counted.size(), "topic") + (counted.size() == 1 ? " is" : " are")
+                    + (repeated ? " already" : "") + " writable: " + ChangeScreen.names(counted));
+            addCost(answer, counted);
+        }
+        if (!repeated && !earlier.get(true).isEmpty()) {
+            answer.fact("Stopped before", ChangeScreen.names(earlier.get(true)) + "; not changed by this command");
         }
         if (refused.isEmpty()) {
             return answer.next(suggest("receipt", List.of(mirror), ""));

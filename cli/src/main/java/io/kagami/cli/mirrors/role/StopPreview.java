@@ -42,6 +42,10 @@ final class StopPreview {
         return !forecasts.isEmpty();
     }
 
+    boolean lacksQuorum() {
+        return Outage.lacksQuorum(change.response().notices());
+    }
+
     boolean isOutage() {
         return outage.isPresent();
     }
@@ -57,7 +61,7 @@ final class StopPreview {
         if (!change.refused().isEmpty()) {
             answer.verdict("It would be refused for " + ChangeScreen.counted(change.refused()));
         }
-        if (!stopped.isEmpty()) {
+        if (!stopped.isEmpty() && !lacksQuorum()) {
             addCost(answer, stopped, !blocked.isEmpty());
         }
         // An outage has its time in the verdict. Any other state of the source, such as a wrong cluster ID, is a
@@ -72,6 +76,9 @@ final class StopPreview {
     }
 
     private String verdict(List<TopicResult> blocked) {
+        if (lacksQuorum()) {
+            return Outage.NO_QUORUM;
+        }
         String scope = change.refused().isEmpty() ? "" : " for " + Numbers.of(forecasts.size(), "topic");
         if (!drain) {
             return "A failover is possible" + scope

@@ -5,6 +5,7 @@ import static io.kagami.sim.mirror.Notices.notice;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.stop.ReceiptText;
 import io.kagami.protocol.MirrorMessages;
@@ -90,6 +91,25 @@ class ReadinessTest {
             assertThat(checked(world, Severity.WARNING))
                     .singleElement()
                     .matches(notice(StatusCode.NO_SPARE_INTERNAL_REPLICA, "topic", "__transaction_state"));
+        });
+    }
+
+    @Test
+    void describeAndAPreviewNameALostQuorum() {
+        simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
+            mirror(world, "t0");
+            var coordinator = world.leader("__mirror_state", 0);
+            world.world.nodes().stream().filter(node -> node != coordinator).forEach(node -> node.kill());
+            world.run(5_000);
+
+            world.operator.via(coordinator, () -> {
+                assertThat(world.operator.describe().health().notes())
+                        .anyMatch(notice -> notice.is(StatusCode.QUORUM_UNAVAILABLE));
+                assertThat(world.operator
+                                .stop("t0", Permit.FORCE, Permit.DRY_RUN)
+                                .notices())
+                        .anyMatch(notice -> notice.is(StatusCode.QUORUM_UNAVAILABLE));
+            });
         });
     }
 

@@ -93,7 +93,9 @@ public final class Descriptions {
     }
 
     private List<Notice> notes(StatusSnapshot statuses, List<Notice> others) {
-        List<Notice> notes = new ArrayList<>(source.notes());
+        List<Notice> notes = new ArrayList<>();
+        mirror.cluster().quorumProblem().map(StatusCode.QUORUM_UNAVAILABLE::of).ifPresent(notes::add);
+        notes.addAll(source.notes());
         mirror.cluster().fullDisks().ifPresent(disks -> notes.add(StatusCode.DISK_FULL.of(disks)));
         statuses.all()
                 .map(part -> part.fetch().slowedBy())

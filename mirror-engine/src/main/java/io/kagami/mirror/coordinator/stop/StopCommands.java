@@ -392,14 +392,12 @@ public final class StopCommands {
         Receipt receipt = topic.map(receipts::of).orElse(null);
         if (receipt != null) {
             String line = ReceiptText.line(receipt);
-            String before = "the topic was already stopped at "
-                    + Instant.ofEpochMilli(receipt.stoppedAtMs()).truncatedTo(ChronoUnit.SECONDS) + ": ";
-            return new TopicResult(
-                    name,
-                    (short) 0,
-                    operation.precedes(topic.get()) ? line : before + line,
-                    List.of(),
-                    FailoverLosses.of(receipt));
+            if (operation.precedes(topic.get())) {
+                return new TopicResult(name, (short) 0, line, List.of(), FailoverLosses.of(receipt));
+            }
+            Notice earlier = StatusCode.ALREADY_STOPPED.of(
+                    Instant.ofEpochMilli(receipt.stoppedAtMs()).truncatedTo(ChronoUnit.SECONDS), line);
+            return new TopicResult(name, (short) 0, earlier.text(), List.of(earlier), FailoverLosses.of(receipt));
         }
         if (topic.isEmpty()) {
             return TopicResults.ok(name);

@@ -147,6 +147,7 @@ final class StopDryRun {
             return;
         }
         reporting = true;
+        mirror.cluster().quorumProblem().map(StatusCode.QUORUM_UNAVAILABLE::of).ifPresent(stop.operation()::warn);
         forwards.of(stop.selection().topics())
                 .thenAccept(reports -> leaders.statuses(stop.selection().names(), statuses -> {
                     List<LocalTopic> topics = stop.admit(statuses);
