@@ -253,8 +253,8 @@ class ScreensTest {
     void aPreviewWithoutAQuorumPromisesNoFailover() {
         new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
         Notice quorum = StatusCode.QUORUM_UNAVAILABLE.of("Start node 2");
-        shell.cluster.dryRun = shell.cluster.dryRun.thenApply(body -> new MirrorResponse(
-                (short) 0, null, ((MirrorResponse) body).topics(), List.of(quorum.text()), null, List.of(quorum)));
+        shell.cluster.dryRun = shell.cluster.dryRun.thenApply(body ->
+                new MirrorResponse((short) 0, null, body.topics(), List.of(quorum.text()), null, List.of(quorum)));
 
         run(shell, "failover prod --topics all --dry-run");
         assertThat(shell.out())
