@@ -49,6 +49,7 @@
     </dependency>
     <!-- benchmarks that are started by hand -->
     <dependency><groupId>org.openjdk.jmh</groupId><artifactId>jmh-core</artifactId><version>${jmh.version}</version><scope>test</scope></dependency>
+    <dependency><groupId>info.picocli</groupId><artifactId>picocli</artifactId><scope>test</scope></dependency>
   </dependencies>
 
   <build>
