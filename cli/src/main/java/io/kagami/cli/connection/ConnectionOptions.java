@@ -4,6 +4,7 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.config.InvalidConfig;
+import io.kagami.protocol.status.CommandText;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -83,14 +84,11 @@ public final class ConnectionOptions {
         int separator = arguments.indexOf(" -- ");
         int endOfOptions = separator < 0 ? arguments.length() : separator;
         return "kagami " + arguments.substring(0, endOfOptions)
-                + (bootstrapServers == null ? "" : " --bootstrap-server " + quote(String.join(",", bootstrapServers)))
-                + (commandConfig == null ? "" : " --command-config " + quote(commandConfig.toString()))
+                + (bootstrapServers == null
+                        ? ""
+                        : " --bootstrap-server " + CommandText.quoted(String.join(",", bootstrapServers)))
+                + (commandConfig == null ? "" : " --command-config " + CommandText.quoted(commandConfig.toString()))
                 + arguments.substring(endOfOptions);
-    }
-
-    /** One word for a POSIX shell, zsh or {@code kagami shell}. */
-    public static String quote(String word) {
-        return word.matches("(?!=)[\\w@%+=:,./-]+") ? word : "'" + word.replace("'", "'\\''") + "'";
     }
 
     /** The first address of the cluster, for a prompt. */

@@ -8,6 +8,7 @@ import io.kagami.cli.shell.Words;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
+import io.kagami.protocol.status.CommandText;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -140,7 +141,7 @@ class ConnectionOptionsTest {
     @ParameterizedTest
     @ValueSource(strings = {"a.b-c:1,d", "", "a b", "it's", "orders.*", "$x", "~/a", "#a", "a|b", "a\\b", "=a", "\"a"})
     void aQuotedWordSurvivesBothShells(String word) throws Exception {
-        String quoted = ConnectionOptions.quote(word);
+        String quoted = CommandText.quoted(word);
         assertThat(Words.parse("topics " + quoted).arguments("home")).containsExactly("topics", word);
         Process sh = new ProcessBuilder("sh", "-c", "printf '<%s>' " + quoted).start();
         assertThat(sh.getInputStream()).hasContent("<" + word + ">");

@@ -10,6 +10,7 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CommandText;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -104,7 +105,7 @@ public abstract class MirrorAction implements Callable<Integer> {
      * @param options each preceded by a space
      */
     protected final String suggest(String subcommand, List<String> positionals, String options) {
-        String words = positionals.stream().map(ConnectionOptions::quote).collect(Collectors.joining(" "));
+        String words = positionals.stream().map(CommandText::quoted).collect(Collectors.joining(" "));
         return positionals.get(0).startsWith("-")
                 ? suggest("mirrors " + subcommand + options) + " -- " + words
                 : suggest("mirrors " + subcommand + " " + words + options);
@@ -119,7 +120,7 @@ public abstract class MirrorAction implements Callable<Integer> {
                 option.originalStringValues().forEach(value -> text.append(' ')
                         .append(name)
                         .append(value.startsWith("-") ? '=' : ' ')
-                        .append(ConnectionOptions.quote(value)));
+                        .append(CommandText.quoted(value)));
             } else if (option != null && Boolean.TRUE.equals(option.getValue())) {
                 text.append(' ').append(name);
             }

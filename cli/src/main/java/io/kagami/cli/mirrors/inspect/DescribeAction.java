@@ -2,7 +2,6 @@ package io.kagami.cli.mirrors.inspect;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.manifest.ManifestWriter;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.WatchOption;
@@ -19,6 +18,7 @@ import io.kagami.cli.wire.StoredMirrors;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.CopyState;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
@@ -83,15 +83,15 @@ public final class DescribeAction extends MirrorAction {
         Predicate<String> shown = selection.filter();
         try (Wire wire = connect()) {
             List<MirrorDescription> mirrors = wire.describeMirrors(names);
+            List<MirrorDescription> selected = MirrorRows.only(mirrors, shown, failed);
             if (json) {
-                List<MirrorDescription> selected = MirrorRows.only(mirrors, shown, failed);
                 printJson(MirrorRows.describeJson(selected, MirrorRows.rows(selected)));
             } else if (mirrors.isEmpty()) {
                 screen.err().println("No mirrors at " + wire.address() + ".");
-            } else if (hasScreens(MirrorRows.only(mirrors, shown, false))) {
-                printScreens(MirrorRows.only(mirrors, shown, false));
+            } else if (hasScreens(selected)) {
+                printScreens(selected);
             } else {
-                printTopics(mirrors, shown);
+                printTopics(mirrors, selected, shown);
                 mirrors.forEach(each -> printRemarks(each, shown));
             }
         }
@@ -114,7 +114,7 @@ public final class DescribeAction extends MirrorAction {
         for (int i = 0; i < mirrors.size(); i++) {
             MirrorScreen described = new MirrorScreen(mirrors.get(i));
             String name = mirrors.get(i).mirror();
-            Answer answer = described.answer(screen, suggest("ledger --mirror=" + ConnectionOptions.quote(name)));
+            Answer answer = described.answer(screen, suggest("ledger --mirror=" + CommandText.quoted(name)));
             String topics = given("--topics", "--exclude");
             if (described.hasFailures()) {
                 answer.next(suggest("describe", List.of(name), topics + " --failed"));
@@ -140,8 +140,8 @@ public final class DescribeAction extends MirrorAction {
         return Shell.DONE;
     }
 
-    private void printTopics(List<MirrorDescription> mirrors, Predicate<String> shown) {
-        List<MirrorDescription> selected = MirrorRows.only(mirrors, shown, failed);
+    private void printTopics(
+            List<MirrorDescription> mirrors, List<MirrorDescription> selected, Predicate<String> shown) {
         List<MirrorRows.Row> rows = MirrorRows.rows(selected);
         PushRows pushes = new PushRows(selected);
         if (rows.isEmpty() && pushes.isEmpty()) {
