@@ -48,7 +48,7 @@ storage:
   # Empty selects the default StorageClass.
   className: ""
 
-# The image derives the heap size from the memory limit.
+# The image uses 3/8 of the memory limit as heap, but at most 1 GiB. Set KAGAMI_HEAP_OPTS for more.
 resources:
   requests:
     cpu: "1"
