@@ -17,6 +17,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * The log of one partition. All methods but {@link #view()}, {@link #name()}, {@link #topicId()}, {@link #force()},
@@ -80,6 +81,11 @@ public interface PartitionLog {
      * @return what was aborted now
      */
     List<ProducerEntry> abortOpen(int leaderEpoch);
+
+    /** As {@link #abortOpen}, but it appends a COMMIT marker, and only for the open transactions that match. */
+    default void commitOpen(int leaderEpoch, Predicate<ProducerEntry> which) {
+        throw new StorageFault("log " + name() + " takes no COMMIT markers", null);
+    }
 
     /**
      * Appends the control batch that makes the log forget every producer, here and wherever it is mirrored to; it takes one offset. Not when

@@ -21,20 +21,25 @@ final class PromotionMarks {
 
     static List<ProducerEntry> abortOpen(PartitionLog log, ProducerTable producers, int leaderEpoch, long nowMs) {
         List<ProducerEntry> open = producers.openEntries();
+        end(log, open, ControlRecord.ABORT, leaderEpoch, nowMs);
+        if (!producers.openEntries().isEmpty()) {
+            throw new IllegalStateException("log " + log.name() + " has open transactions after all were aborted");
+        }
+        return open;
+    }
+
+    /** Appends a marker of this type for each of the open transactions. */
+    static void end(PartitionLog log, List<ProducerEntry> open, int type, int leaderEpoch, long nowMs) {
         for (int from = 0; from < open.size(); from += MARKERS_MAX) {
             List<ProducerEntry> some = open.subList(from, Math.min(open.size(), from + MARKERS_MAX));
             ByteBuffer markers = ByteBuffer.allocateDirect(some.size() * ControlBatch.ABORT_BYTES);
             for (ProducerEntry entry : some) {
                 // a transaction that has seen no marker yet has no coordinator epoch: the first there is
                 int coordinatorEpoch = Math.max(0, entry.coordinatorEpoch());
-                ControlBatch.putAbort(markers, entry.producerId(), entry.epoch(), coordinatorEpoch, nowMs);
+                ControlBatch.putMarker(markers, type, entry.producerId(), entry.epoch(), coordinatorEpoch, nowMs);
             }
             append(log, markers.flip(), leaderEpoch, some.size());
         }
-        if (!producers.openEntries().isEmpty()) {
-            throw new IllegalStateException("log " + log.name() + " has open transactions after all were aborted");
-        }
-        return open;
     }
 
     /** Once: a log that ends in the reset of this leader epoch has it already. */

@@ -37,6 +37,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -285,6 +286,17 @@ final class SegmentedLog implements PartitionLog {
     public List<ProducerEntry> abortOpen(int leaderEpoch) {
         requireOnline();
         return PromotionMarks.abortOpen(this, producers, leaderEpoch, clock.millis());
+    }
+
+    @Override
+    public void commitOpen(int leaderEpoch, Predicate<ProducerEntry> which) {
+        requireOnline();
+        PromotionMarks.end(
+                this,
+                producers.openEntries().stream().filter(which).toList(),
+                ControlRecord.COMMIT,
+                leaderEpoch,
+                clock.millis());
     }
 
     @Override

@@ -27,9 +27,15 @@ public final class ControlBatch {
     /** Puts an ABORT marker at the buffer's position, which moves behind it (KIP-98). */
     public static void putAbort(
             ByteBuffer buf, long producerId, short producerEpoch, int coordinatorEpoch, long timestampMs) {
+        putMarker(buf, ControlRecord.ABORT, producerId, producerEpoch, coordinatorEpoch, timestampMs);
+    }
+
+    /** As {@link #putAbort}, for {@link ControlRecord#ABORT} or {@link ControlRecord#COMMIT}. */
+    public static void putMarker(
+            ByteBuffer buf, int type, long producerId, short producerEpoch, int coordinatorEpoch, long timestampMs) {
         int at = buf.position();
         header(buf, ABORT_BYTES, TRANSACTIONAL_CONTROL, producerId, producerEpoch, timestampMs);
-        record(buf, (short) ControlRecord.ABORT, ABORT_VALUE_BYTES);
+        record(buf, (short) type, ABORT_VALUE_BYTES);
         buf.putShort((short) 0).putInt(coordinatorEpoch).put((byte) 0);
         seal(buf, at);
     }
