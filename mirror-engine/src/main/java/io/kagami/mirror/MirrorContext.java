@@ -14,6 +14,8 @@ import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.ports.BrokerPorts;
+import io.kagami.mirror.ports.FailoverStore;
+import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster;
@@ -86,6 +88,14 @@ public sealed class MirrorContext permits LeaderContext {
 
     public LagStore lags() {
         return ports.lags();
+    }
+
+    public FailoverStore failovers() {
+        return ports.failovers();
+    }
+
+    public InternalRecords internalRecords() {
+        return ports.internalRecords();
     }
 
     public LocalPushes pushes() {

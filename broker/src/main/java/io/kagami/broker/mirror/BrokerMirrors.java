@@ -22,6 +22,7 @@ import io.kagami.broker.mirror.ledger.KnownDamage;
 import io.kagami.broker.mirror.ledger.LedgerStore;
 import io.kagami.broker.mirror.ports.ClusterGroups;
 import io.kagami.broker.mirror.ports.ClusterPushes;
+import io.kagami.broker.mirror.ports.CoordinatorRecords;
 import io.kagami.broker.mirror.ports.LocalBroker;
 import io.kagami.broker.mirror.ports.MirrorChanges;
 import io.kagami.broker.mirror.ports.SalvageLoop;
@@ -122,7 +123,17 @@ public final class BrokerMirrors implements AutoCloseable {
         this.pushes = new ClusterPushes(cluster, partitions, calls);
         this.groups = new ClusterGroups(cluster, calls, groups, local);
         this.engine = new RunningMirrors(
-                new BrokerPorts(local, metadata, states, ledger, this.groups, states, pushes, states.lags()),
+                new BrokerPorts(
+                        local,
+                        metadata,
+                        states,
+                        ledger,
+                        this.groups,
+                        states,
+                        pushes,
+                        states.lags(),
+                        states.failovers(),
+                        new CoordinatorRecords()),
                 calls::on,
                 options.engine().get(),
                 options.credentials(),

@@ -3,6 +3,10 @@ package io.kagami.broker.partition;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.log.LogOptions;
+import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.core.cut.CutHold;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.Uuid;
@@ -13,6 +17,9 @@ import org.apache.kafka.common.Uuid;
  */
 public final class CleaningGate {
     private final Map<Uuid, Limits> allowed = new ConcurrentHashMap<>();
+
+    /** By mirror and topic. */
+    private final Map<String, Map<Uuid, List<CutHold>>> holds = new ConcurrentHashMap<>();
 
     private record Limits(boolean delete, long ms, long bytes, boolean compact, long tombstoneMs, long minLagMs) {
         static Limits of(LogOptions options) {
@@ -40,8 +47,34 @@ public final class CleaningGate {
         return Limits.of(options).equals(allowed.get(topicId));
     }
 
+    /** See {@link io.kagami.mirror.ports.LocalConfigs#hold(String, Map)}. */
+    public void hold(String mirror, Map<Uuid, List<CutHold>> byTopic) {
+        holds.put(mirror, byTopic);
+    }
+
+    /** What the cut of the topic's mirror needs of a partition, until a stop has made it writable. */
+    public CutHold hold(ClusterImage image, Uuid topicId, int partition) {
+        MirrorSpec mirror = image.topic(topicId)
+                .filter(topic -> topic.mirror() != null
+                        && partition < topic.partitions()
+                        && topic.partition(partition).mirroring().readOnly())
+                .map(topic -> image.mirrors().get(topic.mirror()))
+                .orElse(null);
+        if (mirror == null || !MirrorConfig.keepsCut(mirror.configs())) {
+            return CutHold.NONE;
+        }
+        Map<Uuid, List<CutHold>> byTopic = holds.get(mirror.name());
+        if (byTopic != null && !byTopic.containsKey(topicId)) {
+            return CutHold.NONE;
+        }
+        return byTopic == null || partition >= byTopic.get(topicId).size()
+                ? CutHold.ALL
+                : byTopic.get(topicId).get(partition);
+    }
+
     /** Forgets the topics that are no longer mirrored. */
     void prune(ClusterImage image) {
+        holds.keySet().retainAll(image.mirrors().keySet());
         allowed.keySet()
                 .removeIf(id -> image.topic(id).filter(TopicImage::mirrored).isEmpty());
     }

@@ -34,6 +34,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.Uuid;
@@ -600,6 +601,11 @@ final class LocalPartition implements Replica {
     @Override
     public CompletionStage<List<AbortedTransaction>> abortOpen(int epoch) {
         return forced(() -> mirrorWrites.abortOpen(epoch));
+    }
+
+    @Override
+    public CompletionStage<?> commitOpen(int epoch, Predicate<ProducerEntry> which) {
+        return forced(() -> mirrorWrites.commitOpen(epoch, which));
     }
 
     @Override

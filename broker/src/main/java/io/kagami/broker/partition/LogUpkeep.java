@@ -6,6 +6,7 @@ import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.cut.CutHold;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -69,7 +70,8 @@ public final class LogUpkeep {
         for (LocalPartition each : partitions) {
             // A follower of a mirror partition only follows its leader's log start.
             if (each.tenure() != Partition.NOT_LEADER || each.mode() != Mode.MIRRORED) {
-                each.queueUpkeep(log -> each.retain(nowMs, cleanBound(each, log)));
+                each.queueUpkeep(log -> each.retain(
+                        nowMs, Math.min(cleanBound(each, log), hold(each).retentionOffset())));
             }
         }
     }
@@ -83,7 +85,9 @@ public final class LogUpkeep {
                 all.add(new Cleanable(
                         each.toString(),
                         log,
-                        () -> Math.min(cleanBound(each, log), pushedEnd(each)),
+                        () -> Math.min(
+                                cleanBound(each, log),
+                                Math.min(pushedEnd(each), hold(each).compactionOffset())),
                         each.role()::removalBound,
                         each.owner(),
                         () -> each.queueUpkeep(LogUpkeep::requireOnline)));
@@ -103,6 +107,10 @@ public final class LogUpkeep {
         boolean suspended =
                 mirroredTopic(partition).isPresent() && !cleaning.allows(partition.topicId(), log.options());
         return suspended ? Math.min(bound, log.view().startOffset()) : bound;
+    }
+
+    private CutHold hold(LocalPartition partition) {
+        return cleaning.hold(image.get(), partition.topicId(), partition.partition());
     }
 
     /** Compaction waits for a push, or the target could miss a tombstone. */

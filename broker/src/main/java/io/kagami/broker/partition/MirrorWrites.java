@@ -10,10 +10,12 @@ import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
+import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Predicate;
 import org.apache.kafka.common.errors.InvalidRequestException;
 
 /**
@@ -145,6 +147,15 @@ final class MirrorWrites {
         return aborted.stream()
                 .map(each -> new AbortedTransaction(each.producerId(), each.epoch(), each.firstOffset()))
                 .toList();
+    }
+
+    /** See {@link Partition#commitOpen}. The caller flushes the log. */
+    Position commitOpen(int epoch, Predicate<ProducerEntry> which) {
+        refuseUnlessClosed(epoch);
+        partition.log().commitOpen(epoch, which);
+        Failpoint.reached("stop:commits-written");
+        partition.announceAppend();
+        return partition.position();
     }
 
     /** See {@link Partition#resetProducers}. The caller flushes the log. */

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -166,6 +167,9 @@ public interface Partition {
      * InvalidRequestException otherwise.
      */
     CompletionStage<List<AbortedTransaction>> abortOpen(int leaderEpoch);
+
+    /** As {@link #abortOpen}, but it commits the open transactions that match. */
+    CompletionStage<?> commitOpen(int leaderEpoch, Predicate<ProducerEntry> which);
 
     /** Appends the end of all producer state unless the log ends in one of this epoch, and forces it. As {@link #abortOpen}. */
     CompletionStage<Reset> resetProducers(int leaderEpoch);

@@ -14,7 +14,9 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.config.ConfigRules;
+import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
@@ -31,6 +33,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -109,6 +112,17 @@ public final class Alignment {
             Consumer<TruncationPreview> then) {
         new ExistingLogCheck(mirror, source, divergence, recopyCheck, topic, permits, then)
                 .check(partitions, sourceMemory);
+    }
+
+    /** Salvages and truncates the tail of a stopping partition. It moves no group, and completes {@code done} unless the stop is no longer current. */
+    public void truncateToCut(
+            PartitionAlignment part, CutPlan cut, long stopId, BooleanSupplier current, CompletableFuture<Void> done) {
+        long offset = cut.truncationOffset();
+        String why = "truncated by a consistent failover, which dropped " + cut.commits()
+                + " committed transactions and " + cut.plainRecords() + " plain records here";
+        LogTruncator.Plan plan = new LogTruncator.Plan(
+                LedgerEntry.Kind.BEYOND_CUT, offset, -1, offset, offset + cut.offsets() - 1, stopId, -1, why, false);
+        truncator.run(part, plan, current, () -> done.complete(null), done::completeExceptionally);
     }
 
     /** The action of ULE_RECOVERY. */

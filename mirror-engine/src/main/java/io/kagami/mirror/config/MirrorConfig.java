@@ -25,6 +25,8 @@ import org.apache.kafka.common.protocol.Errors;
  * @param bytesPerSecond {@code throttle.rate}, or {@link ByteRate#UNLIMITED}
  * @param syncs of groups and configs
  * @param salvage keep the bytes of records that are cut
+ * @param keepsCut {@code failover.consistent}
+ * @param cutStallMs {@code failover.consistent.stall.ms}
  * @param propertiesExclude topic overrides that are never taken from the source
  * @param filters the patterns of each filter key that is set
  * @param security the security keys as they are stored, with secrets encrypted
@@ -50,6 +52,8 @@ public record MirrorConfig(
         long bytesPerSecond,
         Syncs syncs,
         boolean salvage,
+        boolean keepsCut,
+        int cutStallMs,
         TopicSelector propertiesExclude,
         Map<MirrorKey, List<String>> filters,
         Map<String, String> security,
@@ -109,6 +113,12 @@ public record MirrorConfig(
     /** Never throws. An invalid value is listed in {@link #problems}, so that a stored mirror can still be described, stopped, altered and deleted. */
     public static MirrorConfig read(Map<String, String> configs) {
         return new MirrorConfigReader(configs).read();
+    }
+
+    /** As {@link #keepsCut()}, without parsing the other keys. */
+    public static boolean keepsCut(Map<String, String> configs) {
+        String value = configs.get(MirrorKey.FAILOVER_CONSISTENT.key());
+        return value != null && Boolean.parseBoolean(value.trim());
     }
 
     public static Refused invalid(List<String> problems) {

@@ -64,6 +64,8 @@ public final class MirrorConfigReader {
                 rate(),
                 syncs(),
                 !either(MirrorKey.SALVAGE, "true", "false"),
+                either(MirrorKey.FAILOVER_CONSISTENT, "false", "true"),
+                number(MirrorKey.CUT_STALL, 10_000, Integer.MAX_VALUE),
                 propertiesExclude(),
                 Collections.unmodifiableMap(filters),
                 security(),

@@ -130,6 +130,16 @@ public enum MirrorKey {
             "true",
             ConfigDef.Type.BOOLEAN,
             "Whether to save truncated records to files in the salvage directory."),
+    FAILOVER_CONSISTENT(
+            "failover.consistent",
+            "false",
+            ConfigDef.Type.BOOLEAN,
+            "Whether to keep a cut for kagami mirrors failover --consistent. It needs READ on the source's __consumer_offsets and __transaction_state."),
+    CUT_STALL(
+            "failover.consistent.stall.ms",
+            "3600000",
+            ConfigDef.Type.INT,
+            "A cut that has not advanced for this long while the source was reachable is discarded, so that retention and compaction can continue."),
     GROUPS_INCLUDE(
             "groups.include",
             ".*",

@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.cut.ConsistentCuts;
 import io.kagami.mirror.coordinator.forward.ForwardCommand;
 import io.kagami.mirror.coordinator.forward.ForwardReport;
 import io.kagami.mirror.coordinator.forward.ForwardReports;
@@ -30,14 +31,17 @@ import io.kagami.mirror.coordinator.stop.StopCommands;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LagStore;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -57,6 +61,7 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -75,6 +80,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final TopicStarter starter;
     private final Discovery discovery;
     private final Receipts receipts;
+    private final ConsistentCuts cuts;
     private final LagMemory lags;
     private final LagCheckpoints checkpoints;
     private final DrainWatch drainWatch;
@@ -98,7 +104,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.discovery = new Discovery(mirror, source, leaders, starter);
         this.lags = new LagMemory(mirror);
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
-        this.receipts = new Receipts(mirror, source, leaders, syncs, lags, this::onReceipt);
+        this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
+        this.receipts = new Receipts(mirror, source, leaders, syncs, lags, cuts, this::onReceipt);
         this.drainWatch = new DrainWatch(mirror, source, receipts);
 
         this.switchovers =
@@ -119,6 +126,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         drainWatch.schedule();
         Defects.review(mirror, leaders);
         syncs.begin();
+        cuts.configured();
         operations.resume();
         onMetadata();
     }
@@ -138,6 +146,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     public void configured() {
         syncs.configured();
         discovery.configured();
+        cuts.configured();
     }
 
     @Override
@@ -334,7 +343,17 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<Void> beforeWritable(List<FinalLog> logs) {
-        return Stages.of(done -> syncs.clampOffsets(logs, () -> done.complete(null)));
+        return cuts.beforeWritable(logs);
+    }
+
+    @Override
+    public CompletionStage<Map<MirrorPartition, PartitionCut>> cutOf(List<MirrorPartition> partitions) {
+        return cuts.cutOf(partitions);
+    }
+
+    @Override
+    public CompletionStage<Void> cutMissed(Notice problem) {
+        return cuts.onMissed(problem);
     }
 
     @Override
@@ -356,6 +375,10 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                         new SyncNotes(List.of(reason), List.of(), List.of())));
     }
 
+    private boolean hasReceipt(LocalTopic topic) {
+        return receipts.of(topic) != null;
+    }
+
     private void onReceipt(String topic) {
         stops.onReceipt(topic);
     }
@@ -365,6 +388,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         discovery.close();
         operations.close();
         receipts.close();
+        cuts.close();
         syncs.close();
     }
 }

@@ -31,6 +31,8 @@ public enum Permit {
     COPY_BACK("copy-back"),
     /** Marks an unfinished recopy whose permit a later command has withdrawn. It permits nothing, and is not a command option. */
     RECOPYING("recopying"),
+    /** A failover goes to the mirror's consistent cut. It is stored from format version 8. */
+    CONSISTENT("consistent"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 

@@ -146,6 +146,11 @@ public final class FetchPipeline {
         pool.reassign();
     }
 
+    /** Moves the log start offsets that the cut no longer holds. */
+    public void followLogStarts() {
+        partitions.stream().filter(FetchPipeline::isMirroring).toList().forEach(starts::follow);
+    }
+
     private void checkEpoch(PartitionFetch part) {
         MirrorPartition id = part.id();
         Optional<Position> log = mirror.local().position(id);

@@ -33,7 +33,15 @@ final class LogStartFollower {
     boolean keeps(PartitionFetch part) {
         return guard.keeps(part.id().topic())
                 || moving.getOrDefault(part, 0) >= FAILED_CHECKS_MAX
-                || isCopyStart(part, part.sourceStart());
+                || isCopyStart(part, part.sourceStart())
+                || heldOffset(part) < part.sourceStart();
+    }
+
+    /** The log start offset must not pass this one before the mirror's cut has advanced. */
+    private long heldOffset(PartitionFetch part) {
+        return mirror.config().keepsCut()
+                ? mirror.cluster().configs().hold(part.id()).startOffset()
+                : Long.MAX_VALUE;
     }
 
     /** After a failback, the destination may have the only copy of the records that the source's start position left out. */
@@ -53,7 +61,7 @@ final class LogStartFollower {
         if (part.sourceStart() > part.reached(at.endOffset())) {
             return; // a retention gap, which alignment handles
         }
-        long target = Math.min(part.sourceStart(), at.endOffset());
+        long target = Math.min(Math.min(part.sourceStart(), heldOffset(part)), at.endOffset());
         if (target > at.startOffset() && part.phase() == Phase.MIRRORING && !isCopyStart(part, part.sourceStart())) {
             moving.put(part, 0);
             long action = part.owner().action();

@@ -7,6 +7,10 @@ import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.FlightBudget;
@@ -15,6 +19,7 @@ import io.kagami.mirror.forward.ForwardLeader;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.peer.LeaderCalls.Scan;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.Leadership;
@@ -60,6 +65,7 @@ public final class MirrorLeader implements LeaderCalls {
     private final StopPositions positions;
     private final FencedCommits commits;
     private final ForwardLeader forwards;
+    private final CutLogs cutLogs;
     /** The partitions whose stored state is being read, with their elected epochs. */
     private final Map<MirrorPartition, Integer> loading = new HashMap<>();
 
@@ -94,11 +100,13 @@ public final class MirrorLeader implements LeaderCalls {
                 new ForwardLeader(mirror, source, id -> partitions.find(id).map(PartitionLifecycle::fetch));
         BatchProbe probe = new BatchProbe(mirror, source);
         FetchPipeline fetchers = new FetchPipeline(mirror, source, budget, probe, retention);
+        Alignment alignment = new Alignment(mirror, source, probe, retention);
+        this.cutLogs = new CutLogs(mirror, partitions);
         this.shared = new PartitionLifecycle.Shared(
                 source,
                 fetchers,
-                new Alignment(mirror, source, probe, retention),
-                new StopRunner(mirror, positions, events),
+                alignment,
+                new StopRunner(mirror, positions, events, cutLogs, alignment),
                 new LagMonitor(mirror, source, partitions, fetchers::waitsForPriority),
                 events,
                 new StateChangeLog(mirror),
@@ -400,6 +408,22 @@ public final class MirrorLeader implements LeaderCalls {
     @Override
     public CompletionStage<Set<At>> commit(String group, List<FencedOffset> offsets) {
         return commits.commit(group, offsets);
+    }
+
+    @Override
+    public CompletionStage<Map<MirrorPartition, LogScan>> scan(List<Scan> scans) {
+        return cutLogs.scan(scans);
+    }
+
+    @Override
+    public CompletionStage<Map<MirrorPartition, CutPlan>> planCut(Map<MirrorPartition, PartitionCut> cuts) {
+        return cutLogs.plan(cuts);
+    }
+
+    @Override
+    public CompletionStage<Void> hold(Map<Uuid, List<CutHold>> holds) {
+        mirror.cluster().configs().hold(mirror.name(), holds);
+        return Stages.after(shared.fetchers()::followLogStarts);
     }
 
     /** Stops fetching. Stored states are unchanged, and appends in flight still complete. */

@@ -117,6 +117,10 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
         return fetch;
     }
 
+    PartitionAlignment alignment() {
+        return alignment;
+    }
+
     @Override
     public PartitionState state() {
         return states.state();

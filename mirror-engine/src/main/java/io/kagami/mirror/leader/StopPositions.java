@@ -43,8 +43,7 @@ final class StopPositions {
         StopReport.Before before = part.beforeStop();
         Optional<CopyBack> handover = mirror.pushes().retained().copyBack(id);
         boolean rolledBack = Lifecycle.wasRolledBack(part.state());
-        LastPosition position = ofStop(sourceId(), id, stopId)
-                .or(() -> ofStop(NO_SOURCE, id, stopId))
+        LastPosition position = stored(id, stopId)
                 .or(() -> rolledBack ? Optional.empty() : last(sourceId(), id))
                 .map(stored -> handover.map(copy -> copy.extend(stored)).orElse(stored))
                 .orElse(null);
@@ -57,6 +56,11 @@ final class StopPositions {
                 marks -> then.accept(new StopReport(id, position, marks, null, before)),
                 failure -> then.accept(new StopReport(
                         id, position, null, "the destination log cannot be read: " + Texts.reason(failure), before)));
+    }
+
+    /** The position of this stop, once a leader has stored it. */
+    Optional<LastPosition> stored(MirrorPartition id, long stopId) {
+        return ofStop(sourceId(), id, stopId).or(() -> ofStop(NO_SOURCE, id, stopId));
     }
 
     private Optional<LastPosition> ofStop(String clusterId, MirrorPartition id, long stopId) {

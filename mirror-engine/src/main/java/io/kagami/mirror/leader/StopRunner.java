@@ -3,11 +3,13 @@ package io.kagami.mirror.leader;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.align.Alignment;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.stop.StopSequence;
 import io.kagami.mirror.core.stop.StopSequence.At;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.LeaderEvents;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -32,6 +34,7 @@ final class StopRunner {
     private final StopPositions positions;
     private final LeaderEvents events;
     private final Flow.Gate restoredChunks;
+    private final CutSteps.Shared cuts;
     private final List<Passing> passing = new ArrayList<>();
     private boolean passingNow;
     private boolean closed;
@@ -39,7 +42,8 @@ final class StopRunner {
     /** A partition that waits until no producer id up to this one can be allocated. */
     private record Passing(long producerId, Runnable then, Consumer<Throwable> failed) {}
 
-    StopRunner(LeaderContext mirror, StopPositions positions, LeaderEvents events) {
+    StopRunner(LeaderContext mirror, StopPositions positions, LeaderEvents events, CutLogs logs, Alignment alignment) {
+        this.cuts = new CutSteps.Shared(mirror, logs, alignment, positions, events);
         this.mirror = mirror;
         this.positions = positions;
         this.events = events;
@@ -57,7 +61,7 @@ final class StopRunner {
                 .filter(topic -> topic.topicId().equals(part.id().topicId()))
                 .ifPresent(topic -> {
                     Failpoint.reached("stop:begun");
-                    new Run(part, StopSequence.begin(topic.desiredIndex()), done).next();
+                    new Run(part, topic, done).next();
                 });
     }
 
@@ -71,12 +75,14 @@ final class StopRunner {
         private final long action;
         private final Runnable done;
         private final HandoverRestore handover;
+        private final CutSteps cut;
         private StopSequence sequence;
 
-        Run(PartitionLifecycle part, StopSequence sequence, Runnable done) {
+        Run(PartitionLifecycle part, LocalTopic topic, Runnable done) {
             this.part = part;
             this.action = part.action();
-            this.sequence = sequence;
+            this.sequence = StopSequence.begin(topic.desiredIndex());
+            this.cut = new CutSteps(cuts, part, topic);
             this.done = done;
             this.handover = new HandoverRestore(mirror, restoredChunks, part);
         }
@@ -99,7 +105,10 @@ final class StopRunner {
             }
             switch (sequence.step()) {
                 case CLOSE -> await(handover.close(), position -> sequence.closed());
-                case FORCE -> await(local.force(id), flushed -> sequence.forced(at(flushed)));
+                case FORCE ->
+                    await(
+                            cut.truncate().thenCompose(truncated -> local.force(id)),
+                            flushed -> sequence.forced(at(flushed)));
                 case POSITION -> {
                     LastPosition position = StopSequence.position(
                             sequence.stopId(),
@@ -112,7 +121,12 @@ final class StopRunner {
                     int epoch = sequence.epochFor(at(log), part.fetch().seenEpoch());
                     await(local.raiseLeaderEpoch(id, epoch), raised -> sequence.epochRaised(at(raised)));
                 }
-                case ABORT -> await(local.abortOpen(id, sequence.epoch()), aborted -> sequence.aborted());
+                case ABORT -> {
+                    int epoch = sequence.epoch();
+                    await(
+                            cut.commit(epoch).thenCompose(committed -> local.abortOpen(id, epoch)),
+                            aborted -> sequence.aborted());
+                }
                 case RESET ->
                     await(
                             local.resetProducers(id, sequence.epoch()),

@@ -3,6 +3,8 @@ package io.kagami.mirror.peer;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
@@ -12,7 +14,9 @@ import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.Notice;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 
@@ -58,6 +62,12 @@ public interface CoordinatorCalls {
 
     /** The partitions stay read-only until this completes, so that group offsets can be brought into the ranges of their logs. */
     CompletionStage<Void> beforeWritable(List<FinalLog> logs);
+
+    /** For partitions whose stop goes to the cut. It omits those for which there is none. Requires format version 8, as does the next. */
+    CompletionStage<Map<MirrorPartition, PartitionCut>> cutOf(List<MirrorPartition> partitions);
+
+    /** A log cannot be taken to the cut. Completes when no receipt of that stop can claim the cut any more. */
+    CompletionStage<Void> cutMissed(Notice problem);
 
     /** All partitions of these topics that the caller leads are writable. */
     CompletionStage<Void> writable(List<String> topics);

@@ -3,6 +3,10 @@ package io.kagami.mirror.peer;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
@@ -96,6 +100,21 @@ public interface LeaderCalls {
                 .map(topic -> stopReports(topic).toCompletableFuture())
                 .toList());
     }
+
+    /**
+     * @param fromOffset where the previous scan ended, or -1
+     * @param piecesFromOffset below it, only a compacted log is scanned, for missing records
+     */
+    record Scan(MirrorPartition partition, long fromOffset, long piecesFromOffset) {}
+
+    /** Finds the pieces for the cut. Omits the partitions that the node has not loaded. Requires format version 8, as do the next two. */
+    CompletionStage<Map<MirrorPartition, LogScan>> scan(List<Scan> scans);
+
+    /** Finds what a failover to the cut would do to each log, and changes nothing. */
+    CompletionStage<Map<MirrorPartition, CutPlan>> planCut(Map<MirrorPartition, PartitionCut> cuts);
+
+    /** See {@link io.kagami.mirror.ports.LocalConfigs#hold(String, Map)}. */
+    CompletionStage<Void> hold(Map<Uuid, List<CutHold>> holds);
 
     /** Commits a group's offsets, except fenced ones, and returns the partitions that were committed. */
     CompletionStage<Set<At>> commit(String group, List<FencedOffset> offsets);

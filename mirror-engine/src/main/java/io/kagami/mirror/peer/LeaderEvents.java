@@ -2,12 +2,18 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.loop.Batcher;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.status.Notice;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -32,6 +38,10 @@ public final class LeaderEvents {
     private final Batcher<Stopping> stopping;
     private final Batcher<String> writable;
 
+    private final Batcher<CutRequest> cuts;
+
+    private record CutRequest(MirrorPartition id, CompletableFuture<Optional<PartitionCut>> result) {}
+
     private record Stopping(FinalLog log, Runnable proceed, Consumer<Throwable> failed) {}
 
     public LeaderEvents(MirrorContext mirror, CoordinatorLink link, Runnable onMirroring) {
@@ -39,6 +49,7 @@ public final class LeaderEvents {
         this.link = link;
         this.onMirroring = onMirroring;
         this.stopping = Batcher.lingering(mirror.executor(), this::sendStopping);
+        this.cuts = Batcher.lingering(mirror.executor(), this::requestCuts);
         this.writable = Batcher.lingering(
                 mirror.executor(), topics -> hint(coordinator -> coordinator.writable(topics), () -> {}));
     }
@@ -84,5 +95,22 @@ public final class LeaderEvents {
                 link.call(TIMEOUT_MS, true, coordinator -> coordinator.beforeWritable(logs)),
                 done -> batch.forEach(each -> mirror.executor().post(each.proceed())),
                 failure -> batch.forEach(each -> each.failed().accept(failure)));
+    }
+
+    /** Completes on the loop. */
+    public CompletableFuture<Optional<PartitionCut>> cutOf(MirrorPartition id) {
+        return Stages.of(result -> cuts.add(new CutRequest(id, result)));
+    }
+
+    private void requestCuts(List<CutRequest> batch) {
+        List<MirrorPartition> ids = batch.stream().map(CutRequest::id).toList();
+        mirror.onLoop(
+                link.call(TIMEOUT_MS, true, coordinator -> coordinator.cutOf(ids)),
+                found -> batch.forEach(each -> each.result().complete(Optional.ofNullable(found.get(each.id())))),
+                failure -> batch.forEach(each -> each.result().completeExceptionally(failure)));
+    }
+
+    public CompletionStage<Void> cutMissed(Notice problem) {
+        return link.call(TIMEOUT_MS, true, coordinator -> coordinator.cutMissed(problem));
     }
 }

@@ -4,6 +4,9 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.loop.Windows;
@@ -21,6 +24,7 @@ import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
@@ -343,6 +347,41 @@ public final class PartitionLeaders {
                                         + response.partitions().get(0).partition() + " cannot be checked: "
                                         + response.reason()))
                         .reduce(TruncationPreview.NOTHING, TruncationPreview::plus)));
+    }
+
+    /** Omits the partitions whose leaders do not respond. It never fails. */
+    public CompletableFuture<Map<MirrorPartition, LogScan>> scan(
+            List<MirrorPartition> partitions, Function<MirrorPartition, LeaderCalls.Scan> scanOf) {
+        return Stages.of(result -> call(
+                partitions,
+                STATUS_TIMEOUT_MS + allowanceMs(),
+                (peer, led) -> peer.scan(led.stream().map(scanOf).toList()),
+                responses -> {
+                    Map<MirrorPartition, LogScan> all = new LinkedHashMap<>();
+                    responses.stream()
+                            .filter(response -> response.failure() == null)
+                            .forEach(response -> all.putAll(response.value()));
+                    result.complete(all);
+                }));
+    }
+
+    /** One for each partition. It never fails. */
+    public CompletableFuture<Map<MirrorPartition, CutPlan>> planCut(Map<MirrorPartition, PartitionCut> cuts) {
+        return Stages.of(result -> call(
+                List.copyOf(cuts.keySet()),
+                WORK_TIMEOUT_MS,
+                (peer, led) -> peer.planCut(led.stream().collect(Collectors.toMap(id -> id, cuts::get))),
+                responses -> {
+                    Map<MirrorPartition, CutPlan> all = new LinkedHashMap<>();
+                    responses.forEach(response -> response.partitions()
+                            .forEach(id -> all.put(
+                                    id,
+                                    response.failure() == null
+                                            ? response.value().get(id)
+                                            : CutPlan.refused(
+                                                    StatusCode.CUT_LOG_UNREADABLE.of(id, response.reason())))));
+                    result.complete(all);
+                }));
     }
 
     /** Splits topics into batches for {@link #stopReports}. */

@@ -9,4 +9,6 @@ public record BrokerPorts(
         LocalGroups groups,
         SyncedOffsets synced,
         LocalPushes pushes,
-        LagStore lags) {}
+        LagStore lags,
+        FailoverStore failovers,
+        InternalRecords internalRecords) {}

@@ -1,8 +1,11 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.mirror.core.cut.CutHold;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
 
 /** The configs of local topics, and the cleaning that they allow. */
 public interface LocalConfigs {
@@ -29,4 +32,10 @@ public interface LocalConfigs {
 
     /** Withdraws {@link #allowCleaning}. */
     void suspendCleaning(String topic);
+
+    /** Replaces the mirror's holds on this node. Each topic has a list by partition, and a topic without one is not held. */
+    void hold(String mirror, Map<Uuid, List<CutHold>> holds);
+
+    /** Everything is held while the mirror keeps a cut and this node has not been given its holds. */
+    CutHold hold(MirrorPartition partition);
 }

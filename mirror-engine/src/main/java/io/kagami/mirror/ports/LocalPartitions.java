@@ -3,7 +3,9 @@ package io.kagami.mirror.ports;
 import io.kagami.log.StartDigest;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.core.align.Salvaged;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -177,4 +179,10 @@ public interface LocalPartitions {
 
     /** Flushes this node's replica, also a follower's. It does nothing without one. */
     CompletionStage<Void> flushReplica(MirrorPartition partition);
+
+    /** Appends a COMMIT marker for each open transaction that the cut keeps, and flushes them. It must precede {@link #abortOpen}, and can be repeated. */
+    CompletionStage<?> commitOpen(MirrorPartition partition, int leaderEpoch, PartitionCut cut);
+
+    /** Empty whenever {@link #position} is. */
+    Optional<LeaderLog> log(MirrorPartition partition);
 }

@@ -84,6 +84,31 @@ public final class FetchRequests {
                         .setPartitions(List.of(partition))));
     }
 
+    /** Requests partitions of the key's topic from these offsets, outside any session and without waiting for records. */
+    static FetchRequestData immediate(
+            SourceKey key,
+            Map<Integer, Long> offsets,
+            IntUnaryOperator leaderEpochs,
+            int partitionBytes,
+            int responseBytes) {
+        List<FetchPartition> partitions = offsets.entrySet().stream()
+                .map(each -> new FetchPartition()
+                        .setPartition(each.getKey())
+                        .setFetchOffset(each.getValue())
+                        .setCurrentLeaderEpoch(leaderEpochs.applyAsInt(each.getKey()))
+                        .setPartitionMaxBytes(partitionBytes))
+                .toList();
+        return new FetchRequestData()
+                .setMaxWaitMs(0)
+                .setMinBytes(0)
+                .setMaxBytes(responseBytes)
+                .setSessionEpoch(FetchSession.FINAL_EPOCH)
+                .setTopics(List.of(new FetchTopic()
+                        .setTopic(key.topic())
+                        .setTopicId(key.topicId())
+                        .setPartitions(partitions)));
+    }
+
     /** Closes a session and fetches nothing. */
     static FetchRequestData closing(int sessionId) {
         return new FetchRequestData().setSessionId(sessionId).setSessionEpoch(FetchSession.FINAL_EPOCH);

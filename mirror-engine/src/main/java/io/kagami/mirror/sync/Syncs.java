@@ -3,6 +3,7 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.config.EffectiveConfigs;
+import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.MirrorExecutor;
@@ -10,6 +11,7 @@ import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FinalLog;
@@ -29,7 +31,10 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
@@ -39,6 +44,7 @@ public final class Syncs {
     private static final long COMPARE_MS = 1000;
 
     private final MirrorContext mirror;
+    private final PartitionLeaders leaders;
     private final SyncedGroups synced;
     private final GroupSync groupSync;
     private final GroupConfigSync groupConfigs;
@@ -61,6 +67,7 @@ public final class Syncs {
         this.configSync = configSync;
         this.configs = configSync.timer();
         this.mirror = mirror;
+        this.leaders = leaders;
         this.acls = new AclSync(mirror, source);
         this.synced = new SyncedGroups(mirror);
         this.groupSync = new GroupSync(mirror, source, synced, leaders);
@@ -178,6 +185,20 @@ public final class Syncs {
     /** Brings the synced offsets of stopping partitions into the ranges of their logs. */
     public void clampOffsets(List<FinalLog> logs, Runnable done) {
         clamp.clamp(logs, done);
+    }
+
+    /** See {@link CutOffsetReset}. */
+    public CompletableFuture<Void> resetToCut(
+            List<FinalLog> logs,
+            List<GroupOffsets> offsets,
+            Predicate<MirrorPartition> isNew,
+            Function<Set<String>, CompletionStage<Void>> record) {
+        return new CutOffsetReset(mirror, leaders, synced, offsets, isNew).run(logs, record);
+    }
+
+    /** The groups that had an offset for any of the topics when the source was last read. */
+    public Set<String> groupsOf(Collection<String> topics) {
+        return synced.groupsOf(topics);
     }
 
     static long groupsEveryMs(MirrorContext mirror) {

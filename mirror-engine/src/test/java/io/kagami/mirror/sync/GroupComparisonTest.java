@@ -40,7 +40,7 @@ class GroupComparisonTest {
             "t",
             new Uuid(1, 1),
             1,
-            new TopicRole.Stopping(new TopicRole.Stop("m", false, false, false)),
+            new TopicRole.Stopping(new TopicRole.Stop("m", false, false, false, Set.of())),
             Uuid.ZERO_UUID,
             0,
             -1,
@@ -75,6 +75,8 @@ class GroupComparisonTest {
                         null,
                         port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
                         port(SyncedOffsets.class, "last", arguments -> OptionalLong.empty()),
+                        null,
+                        null,
                         null,
                         null),
                 null);

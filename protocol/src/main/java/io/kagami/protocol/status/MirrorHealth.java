@@ -13,15 +13,22 @@ import java.util.stream.Stream;
  * @param held the config differences, while any change is held
  * @param losses empty unless the partitions were requested
  * @param offsetsAgeMs of the oldest group offsets of the mirrored topics; -1 if it is unknown, null if none are synced
+ * @param cut null if the mirror keeps none
  */
 public record MirrorHealth(
         Notice source,
         List<Notice> notes,
         List<Notice> held,
         @Tag(0) List<TopicLoss> losses,
-        @Tag(1) Long offsetsAgeMs) {
+        @Tag(1) Long offsetsAgeMs,
+        @Tag(2) CutStatus cut) {
     /** What a failover of one topic has lost, or would lose. */
     public record TopicLoss(String topic, FailoverLoss loss) {}
+
+    public MirrorHealth(
+            Notice source, List<Notice> notes, List<Notice> held, List<TopicLoss> losses, Long offsetsAgeMs) {
+        this(source, notes, held, losses, offsetsAgeMs, null);
+    }
 
     public MirrorHealth(Notice source, List<Notice> notes, List<Notice> held) {
         this(source, notes, held, List.of(), null);

@@ -45,6 +45,13 @@ public enum Remedy {
     DELETE_KEPT_RECORDS(
             "To delete them and continue at the source's log start offset, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`"),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
+    FAIL_OVER_WITHOUT_CUT("A failover without --consistent remains possible"),
+    ALLOW_INTERNAL_TOPICS("Allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
+    ALLOW_OR_EXCLUDE_GROUPS("Allow it for the mirror's principal, or add them to groups.exclude"),
+    REDUCE_CUT("Remove the lag, or add groups to groups.exclude"),
+    UPGRADE_TRANSACTIONS("Restart these producers, or use transaction version 2"),
+    EXCLUDE_FROM_CUT("Leave them out with --exclude, and fail them over separately"),
+    STOP_MEMBERS("Stop these applications first"),
     REPLACE_MIRROR("Delete the mirror and create it with the address of the source"),
     DESCRIBE_FAILED("See kagami mirrors describe with --failed, or with --json during a retry"),
     CHECK_DISK("Check whether its disk is full or hangs"),

@@ -20,6 +20,50 @@ public enum StatusCode {
             "the source is the destination cluster itself (ID {clusterId}), and a cluster cannot mirror itself",
             Remedy.REPLACE_MIRROR),
 
+    // Consistent failover
+    CUT_DISABLED(
+            "the mirror keeps no consistent cut, because failover.consistent is false", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_NEEDS_UPGRADE("a consistent cut needs the same release on every node", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_UNPROVEN("no consistent cut is proven<: {reason}>", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_DENIED("the source denies access to topic {name}", Remedy.ALLOW_INTERNAL_TOPICS),
+    CUT_TOPIC_HIDDEN("the source hides the topic {name}, or has not created it yet"),
+    CUT_RECORD_UNKNOWN("the record at offset {offset} of {partition} cannot be decoded: {reason}"),
+    CUT_GROUPS_DENIED("the source denies DESCRIBE on these groups: {groups}", Remedy.ALLOW_OR_EXCLUDE_GROUPS),
+    CUT_FORWARDED(
+            "a cut could drop the acknowledged writes of forwarded topics: {names}", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_SOURCE_IS_MIRROR("the source only mirrors these topics, and so lacks their commits: {names}"),
+    CUT_TOO_LARGE(
+            "the group offsets and the waiting transactions exceed the limit of a cut<: {reason}>", Remedy.REDUCE_CUT),
+    CUT_RECORDS_MISSED("records of {partition} were deleted or compacted before they were read"),
+    CUT_MISMATCH("the markers and the source's transaction log do not match for {producer}"),
+    CUT_RESTARTED("a transaction was not kept although the mirror has caught up, so the proof has begun again"),
+    CUT_FAILED("the cut cannot be read from the source or stored: {reason}"),
+    CUT_WAITS_FOR_TOPICS("the cut waits until these partitions are mirrored: {partitions}"),
+    CUT_WAITS_FOR_RECORDS("the cut waits for the records of {partitions}"),
+    CUT_WAITS_FOR_TRANSACTIONS("the cut waits for open transactions in {partitions}"),
+    CUT_WAITS_FOR_PAUSE(
+            "the cut cannot count the commits of these transactional IDs before they pause: {transactionalIds}",
+            Remedy.UPGRADE_TRANSACTIONS),
+    CUT_WAITS_FOR_COMMITS("the cut waits for the markers or the input of these transactional IDs: {transactionalIds}"),
+    CUT_OMITS_TOPICS("the cut does not include these topics: {names}", Remedy.EXCLUDE_FROM_CUT),
+    CUT_NEEDS_TOPICS("a consistent failover must include all topics of the cut, but lacks {names}"),
+    CUT_TOPICS_STOPPED("these topics of the cut were stopped without it: {names}", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_TOPICS_REFILLING("these topics are being restored or copied again: {names}", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_GROUPS_ACTIVE("these transactional groups have members on this cluster: {groups}", Remedy.STOP_MEMBERS),
+    CUT_LOG_TRUNCATED("the log of {partition} has lost records that the cut includes", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_LOG_CLEANED("retention or compaction has passed the cut in {partition}", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_LOG_UNREADABLE(
+            "the log of {partition} cannot be compared with the cut: {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_NOT_REACHED("no partition becomes writable before these have reached the cut: {partitions}"),
+    CUT_AVAILABLE(
+            "the mirror has a consistent cut, which is {ageMs} ms old; without --consistent, transactions can be torn or repeated"),
+    CUT_FORECAST("the cut is {ageMs} ms old; {commits} committed transactions, counted per partition, would be dropped;"
+            + " {offsets} offsets ({bytes} bytes) with {plainRecords} plain records would be truncated"),
+    CUT_COUNTED(
+            "for transaction version 1, it assumes that the source wrote no late duplicate marker and had no stale leader"),
+    CUT_MISSED("the failover did not reach the consistent cut, so transactions can be torn or repeated<: {reason}>"),
+    CUT_GROUPS_UNSET("these groups had no offset at the cut, so their auto.offset.reset applies: {groups}"),
+
     // Partition failures
     LOGS_DIVERGE(
             "the logs diverge: {evidence}; the destination log ends at {endOffset} in epoch {epoch}; aligning them"

@@ -45,6 +45,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -143,7 +144,20 @@ public final class MirrorHandler {
 
     CompletionStage<MirrorResponse> stop(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(
-                PrivateApi.STOP_MIRROR_TOPICS, request.normalized(), Permit.FORCE, Permit.DRAIN, Permit.DRY_RUN);
+                PrivateApi.STOP_MIRROR_TOPICS,
+                request.normalized(),
+                Permit.FORCE,
+                Permit.DRAIN,
+                Permit.DRY_RUN,
+                Permit.CONSISTENT);
+        if (permits.contains(Permit.CONSISTENT)) {
+            require(!permits.contains(Permit.DRAIN), "A drain loses nothing, so it takes no option consistent.");
+            if (!cluster.image().brokers().hasFormat8()) {
+                throw new Refused(
+                        Errors.UNSUPPORTED_VERSION.code(),
+                        StatusCode.CUT_NEEDS_UPGRADE.of().text());
+            }
+        }
         long timeoutMs = validTimeout(timeoutMs(request));
         TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
         return coordinators.run(request.mirror(), OperationRequest.stop(operationId(request), selection, timeoutMs));

@@ -50,6 +50,12 @@ public final class GroupRecords {
         return new ByteWriter().int16(GROUP_KEY).string(record.groupId()).toArray();
     }
 
+    /** Whether the key is that of a committed offset. */
+    public static boolean isOffset(ByteBuffer key) {
+        short version = new ByteReader(key).int16();
+        return version == 0 || version == OFFSET_KEY;
+    }
+
     /** Null for a tombstone. */
     public static byte[] value(GroupRecord record) {
         if (record instanceof Offset offset) {

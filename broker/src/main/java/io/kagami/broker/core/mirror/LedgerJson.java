@@ -13,6 +13,7 @@ import io.kagami.protocol.JsonText;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 
@@ -113,6 +114,15 @@ public final class LedgerJson {
         map.put("forced", receipt.forced());
         if (receipt.handover()) {
             map.put("handover", true);
+        }
+        if (receipt.cut() != null) {
+            map.put(
+                    "cut",
+                    new TreeMap<>(Map.of(
+                            "ageMs",
+                            receipt.cut().ageMs(),
+                            "counted",
+                            receipt.cut().counted())));
         }
         map.put(
                 "partitions",
@@ -239,7 +249,10 @@ public final class LedgerJson {
                         in.texts("differences"),
                         in.has("groupsOmitted") ? in.integer("groupsOmitted") : 0,
                         in.has("offsetsAgeMs") ? in.number("offsetsAgeMs") : null,
-                        in.has("handover") && in.flag("handover")));
+                        in.has("handover") && in.flag("handover"),
+                        in.has("cut")
+                                ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
+                                : null));
     }
 
     private static PartitionReceipt readPartition(Fields in) {

@@ -6,6 +6,7 @@ import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.lag.LagClock;
 import io.kagami.mirror.core.lag.LagSample;
+import java.nio.ByteBuffer;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,7 @@ public final class StateTable {
     private final Map<StoreKey.OfCuts, Cuts> cuts;
     private final Map<StoreKey.OfLag, LagSample> lags;
     private final Map<StoreKey.OfLagClock, LagClock> lagClocks;
+    private final Map<StoreKey.OfFailover, ByteBuffer> failoverRows;
 
     /** Empty maps; they may be such that other threads read. */
     public StateTable(
@@ -29,13 +31,15 @@ public final class StateTable {
             Map<StoreKey.OfSynced, Long> synced,
             Map<StoreKey.OfCuts, Cuts> cuts,
             Map<StoreKey.OfLag, LagSample> lags,
-            Map<StoreKey.OfLagClock, LagClock> lagClocks) {
+            Map<StoreKey.OfLagClock, LagClock> lagClocks,
+            Map<StoreKey.OfFailover, ByteBuffer> failoverRows) {
         this.states = states;
         this.positions = positions;
         this.synced = synced;
         this.cuts = cuts;
         this.lags = lags;
         this.lagClocks = lagClocks;
+        this.failoverRows = failoverRows;
     }
 
     public Map<StoreKey.OfState, StoredState> states() {
@@ -62,8 +66,12 @@ public final class StateTable {
         return lagClocks;
     }
 
+    public Map<StoreKey.OfFailover, ByteBuffer> failoverRows() {
+        return failoverRows;
+    }
+
     private Stream<Map<? extends StoreKey, ?>> tables() {
-        return Stream.of(states, positions, synced, cuts, lags, lagClocks);
+        return Stream.of(states, positions, synced, cuts, lags, lagClocks, failoverRows);
     }
 
     public List<StoreKey> keys() {
@@ -81,6 +89,8 @@ public final class StateTable {
             set(lags, of, value == null ? null : StoreRecords.lag(value));
         } else if (key instanceof StoreKey.OfLagClock of) {
             set(lagClocks, of, value == null ? null : StoreRecords.lagClock(value));
+        } else if (key instanceof StoreKey.OfFailover of) {
+            set(failoverRows, of, value == null ? null : StoreRecords.failoverRow(value));
         } else if (key instanceof StoreKey.OfCuts of) {
             set(cuts, of, value == null ? null : StoreRecords.cuts(value));
         } else {
@@ -184,6 +194,11 @@ public final class StateTable {
             write(key, offset);
         }
 
+        /** A null value deletes the row. */
+        public void put(StoreKey.OfFailover key, ByteBuffer value) {
+            write(key, value);
+        }
+
         public void putLag(StoreKey.OfLagClock key, LagClock clock, Map<StoreKey.OfLag, LagSample> samples) {
             samples.forEach(this::write);
             write(key, clock);
@@ -268,6 +283,9 @@ public final class StateTable {
         }
         if (value instanceof LagClock clock) {
             return StoreRecords.value(clock);
+        }
+        if (value instanceof ByteBuffer row) {
+            return StoreRecords.value(row);
         }
         if (value instanceof Cuts cuts) {
             return StoreRecords.value(cuts);

@@ -53,6 +53,19 @@ public sealed interface StoreKey {
         }
     }
 
+    /** A row that the mirror's coordinator keeps for a failover, in its own shard. It belongs to no partition. */
+    record OfFailover(String mirror, int table, String name) implements StoreKey {
+        @Override
+        public Uuid topicId() {
+            return Uuid.ZERO_UUID;
+        }
+
+        @Override
+        public int partition() {
+            return -1;
+        }
+    }
+
     /** Which of {@code shards} partitions has it; stable, durable. All kinds of one partition from one incarnation to the next meet. */
     default int shard(int shards) {
         long id = topicId().getMostSignificantBits() ^ topicId().getLeastSignificantBits();

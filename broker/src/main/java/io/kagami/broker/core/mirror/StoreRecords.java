@@ -29,6 +29,7 @@ public final class StoreRecords {
     private static final short CUTS = 4;
     private static final short LAG = 5;
     private static final short LAG_CLOCK = 6;
+    private static final short FAILOVER = 7;
     private static final short VERSION = 0;
     /** Appends the recovery index to a state. A state without one is written as version 0. */
     private static final short RECOVERED_STATE_VERSION = 1;
@@ -67,6 +68,8 @@ public final class StoreRecords {
                     .int32(of.partition());
         } else if (key instanceof StoreKey.OfLagClock of) {
             out.int16(LAG_CLOCK).string(of.mirror());
+        } else if (key instanceof StoreKey.OfFailover of) {
+            out.int16(FAILOVER).string(of.mirror()).int8(of.table()).string(of.name());
         } else if (key instanceof StoreKey.OfCuts of) {
             out.int16(CUTS).uuid(of.topicId()).int64(of.incarnation()).int32(of.partition());
         } else {
@@ -151,6 +154,17 @@ public final class StoreRecords {
         });
     }
 
+    static byte[] value(ByteBuffer row) {
+        return new ByteWriter().int16(VERSION).bytes(row).toBytes();
+    }
+
+    static ByteBuffer failoverRow(byte[] bytes) {
+        return read("failover row", bytes, in -> {
+            requireVersion(in);
+            return in.bytes();
+        });
+    }
+
     public static byte[] value(Cuts cuts) {
         ByteWriter out = new ByteWriter().int16(VERSION);
         return out.list(cuts.all(), cut -> out.int64(cut.offset()).int64(cut.atMs()))
@@ -189,6 +203,7 @@ public final class StoreRecords {
                     new StoreKey.OfSynced(in.string(), LongNames.share(in.string()), in.uuid(), in.int64(), in.int32());
                 case LAG -> new StoreKey.OfLag(in.string(), in.uuid(), in.int64(), in.int32());
                 case LAG_CLOCK -> new StoreKey.OfLagClock(in.string());
+                case FAILOVER -> new StoreKey.OfFailover(in.string(), in.int8(), in.string());
                 case CUTS -> new StoreKey.OfCuts(in.uuid(), in.int64(), in.int32());
                 default ->
                     throw new IllegalStateException("unknown type of mirror record: " + type

@@ -14,6 +14,9 @@ public final class StoredKeys {
         if (key instanceof StoreKey.OfLagClock of) {
             return image.mirrors().containsKey(of.mirror());
         }
+        if (key instanceof StoreKey.OfFailover of) {
+            return image.mirrors().containsKey(of.mirror());
+        }
         TopicImage topic = image.topic(key.topicId()).orElse(null);
         if (topic == null || key.partition() >= topic.partitions()) {
             return false;

@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.core.replication.Truncations;
+import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.broker.mirror.shard.LogBytes;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partition.Mode;
@@ -16,6 +17,7 @@ import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.mirror.core.align.Salvaged;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
@@ -23,11 +25,13 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Reset;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -257,6 +261,25 @@ public final class LocalBroker implements LocalPartitions {
     @Override
     public CompletionStage<List<AbortedTransaction>> abortOpen(MirrorPartition partition, int leaderEpoch) {
         return on(partition, local -> local.abortOpen(leaderEpoch));
+    }
+
+    @Override
+    public CompletionStage<?> commitOpen(MirrorPartition partition, int leaderEpoch, PartitionCut cut) {
+        Set<Long> kept = Set.copyOf(cut.committed());
+        return on(
+                partition,
+                local -> local.commitOpen(
+                        leaderEpoch, open -> kept.contains(open.producerId()) && open.firstOffset() < cut.endOffset()));
+    }
+
+    @Override
+    public Optional<LeaderLog> log(MirrorPartition partition) {
+        return view(partition, (local, view) -> {
+            Watermarks watermarks = local.watermarks(view);
+            return local.mode() == Mode.OFFLINE || !local.settled()
+                    ? null
+                    : new LeaderLog(view, watermarks.high(), watermarks.lastStable(), local.leaderEpoch());
+        });
     }
 
     @Override

@@ -81,6 +81,6 @@ final class StopMarksReader {
         if (control.type() == ControlRecord.MIRROR_PID_RESET) {
             endOffset = BatchHeader.lastOffset(batches, at) + 1;
         }
-        return false;
+        return control.type() == ControlRecord.COMMIT;
     }
 }

@@ -6,12 +6,16 @@ import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.CleaningGate;
 import io.kagami.log.LogOptions;
+import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.mirror.ports.LocalConfigs;
+import io.kagami.mirror.ports.MirrorPartition;
 import java.util.Collection;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
 
 /** Thread-safe. */
 final class TopicConfigsPort implements LocalConfigs {
@@ -73,6 +77,16 @@ final class TopicConfigsPort implements LocalConfigs {
     @Override
     public void suspendCleaning(String topic) {
         find(topic).ifPresent(local -> cleaning.suspend(local.id()));
+    }
+
+    @Override
+    public void hold(String mirror, Map<Uuid, List<CutHold>> holds) {
+        cleaning.hold(mirror, holds);
+    }
+
+    @Override
+    public CutHold hold(MirrorPartition partition) {
+        return cleaning.hold(cluster.image(), partition.topicId(), partition.partition());
     }
 
     private Optional<TopicImage> find(String topic) {

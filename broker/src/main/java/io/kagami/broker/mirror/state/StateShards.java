@@ -73,6 +73,7 @@ final class StateShards implements StateCalls, AutoCloseable {
                     new ConcurrentHashMap<>(),
                     new ConcurrentHashMap<>(),
                     new ConcurrentHashMap<>(),
+                    new ConcurrentHashMap<>(),
                     new ConcurrentHashMap<>());
         }
 
@@ -380,7 +381,13 @@ final class StateShards implements StateCalls, AutoCloseable {
         shard.submit(writes -> {
                     ClusterImage image = cluster.image();
                     StateTable table = shard.contents().shown;
-                    Stream.of(table.states(), table.synced(), table.cuts(), table.lags(), table.lagClocks())
+                    Stream.of(
+                                    table.states(),
+                                    table.synced(),
+                                    table.cuts(),
+                                    table.lags(),
+                                    table.lagClocks(),
+                                    table.failoverRows())
                             .<StoreKey>flatMap(records -> records.keySet().stream())
                             .filter(key -> !StoredKeys.isCurrent(image, key))
                             .takeWhile(key -> writes.bytes() < GroupCommit.BATCH_BYTES_MAX)

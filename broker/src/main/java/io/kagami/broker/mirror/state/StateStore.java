@@ -31,6 +31,7 @@ import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.ports.LagStore;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorJournal;
@@ -155,6 +156,10 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
 
     public LagStore lags() {
         return new StoredLags(cluster, local);
+    }
+
+    public FailoverStore failovers() {
+        return new StoredFailovers(cluster, local);
     }
 
     /** False while this broker reads its shards at startup. */

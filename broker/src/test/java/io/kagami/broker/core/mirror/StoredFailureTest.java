@@ -28,6 +28,7 @@ class StoredFailureTest {
                         new HashMap<>(),
                         new HashMap<>(),
                         new HashMap<>(),
+                        new HashMap<>(),
                         new HashMap<>())
                 .begin();
         PartitionState failed = new PartitionState(Phase.FAILED, 0, Origin.FAILURE, 1, error);

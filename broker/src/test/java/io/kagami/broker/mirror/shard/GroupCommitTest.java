@@ -83,7 +83,13 @@ class GroupCommitTest {
 
     private static StateTable table() {
         return new StateTable(
-                new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>(), new HashMap<>());
+                new HashMap<>(),
+                new HashMap<>(),
+                new HashMap<>(),
+                new HashMap<>(),
+                new HashMap<>(),
+                new HashMap<>(),
+                new HashMap<>());
     }
 
     private final FakeLog log = new FakeLog();

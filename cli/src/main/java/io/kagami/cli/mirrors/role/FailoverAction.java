@@ -2,6 +2,7 @@ package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.view.Screen;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
@@ -26,13 +27,26 @@ public final class FailoverAction extends StopAction {
                     "Also fail over topics that have not been checked against the source for divergence, and give up damaged offsets that block the failover.")
     private boolean force;
 
+    @Option(
+            names = "--consistent",
+            description =
+                    "Go back to the mirror's consistent cut, so that exactly-once applications stay exact. Needs failover.consistent=true and all topics.")
+    private boolean consistent;
+
     public FailoverAction(Screen screen, Clusters clusters) {
         super(screen, clusters, false);
     }
 
     @Override
     protected List<String> options() {
-        return force ? List.of("force") : List.of();
+        List<String> options = new ArrayList<>();
+        if (force) {
+            options.add("force");
+        }
+        if (consistent) {
+            options.add("consistent");
+        }
+        return options;
     }
 
     @Override

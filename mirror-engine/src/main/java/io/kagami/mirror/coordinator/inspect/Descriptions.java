@@ -70,7 +70,13 @@ public final class Descriptions {
         Long offsetsAgeMs = receipts.offsetsAgeMs(mirror.cluster().topicsOf(mirror.name()).stream()
                 .filter(topic -> !topic.role().isStopped() && !statuses.isDeletedOnSource(topic.name()))
                 .toList());
-        MirrorHealth health = new MirrorHealth(source.state(), notes(statuses, notes), held, losses, offsetsAgeMs);
+        MirrorHealth health = new MirrorHealth(
+                source.state(),
+                notes(statuses, notes),
+                held,
+                losses,
+                offsetsAgeMs,
+                receipts.cuts().status());
         List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()
                 .sorted(Comparator.comparing(LocalTopic::name))
                 .map(topic -> topic(topic, statuses.of(topic.name()), withPartitions))

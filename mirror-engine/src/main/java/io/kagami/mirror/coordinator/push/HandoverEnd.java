@@ -161,6 +161,7 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                 differences,
                 groups.omitted(),
                 null,
-                true);
+                true,
+                null);
     }
 }

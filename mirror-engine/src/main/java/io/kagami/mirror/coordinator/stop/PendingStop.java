@@ -93,6 +93,15 @@ public final class PendingStop {
         return request;
     }
 
+    boolean isConsistent() {
+        return request.permits().contains(Permit.CONSISTENT);
+    }
+
+    /** A consistent failover takes all its topics or none. */
+    void refuse(List<LocalTopic> topics, Notice cause) {
+        topics.forEach(topic -> add(TopicResults.invalidState(topic.name(), cause)));
+    }
+
     boolean drains() {
         return request.permits().contains(Permit.DRAIN);
     }
@@ -129,6 +138,10 @@ public final class PendingStop {
     }
 
     private void onStopped(LocalTopic topic) {
+        if (isConsistent() && !topic.role().lastStop().isConsistent() && operation.precedes(topic)) {
+            add(TopicResults.invalidState(topic.name(), StatusCode.CUT_TOPICS_STOPPED.of(topic.name())));
+            return;
+        }
         boolean undrained = drains() && !topic.role().wasDrained();
         if (undrained && operation.precedes(topic)) {
             add(TopicResults.invalidState(topic.name(), StatusCode.STOPPED_FIRST.of()));

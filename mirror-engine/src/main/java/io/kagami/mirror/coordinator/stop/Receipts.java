@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator.stop;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.cut.ConsistentCuts;
 import io.kagami.mirror.coordinator.lag.LagMemory;
 import io.kagami.mirror.coordinator.start.LeftOutRanges;
 import io.kagami.mirror.core.LastPosition;
@@ -70,6 +71,7 @@ public final class Receipts {
     private final SourceEndLookup ends;
     private final Syncs syncs;
     private final LagMemory lags;
+    private final ConsistentCuts cuts;
     private final Consumer<String> written;
     private final Map<String, Receipt> latest = new HashMap<>();
     private final Set<Stop> inWork = new HashSet<>();
@@ -103,7 +105,9 @@ public final class Receipts {
             PartitionLeaders leaders,
             Syncs syncs,
             LagMemory lags,
+            ConsistentCuts cuts,
             Consumer<String> written) {
+        this.cuts = cuts;
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
@@ -114,6 +118,10 @@ public final class Receipts {
         this.changes = mirror.cluster().topicDeltas(mirror.name());
         this.released = Batcher.lingering(
                 mirror.executor(), topics -> PartitionLeaders.batches(topics).forEach(this::request));
+    }
+
+    public ConsistentCuts cuts() {
+        return cuts;
     }
 
     /** The receipt of the topic's last stop without its group offsets, or null. */
@@ -199,7 +207,8 @@ public final class Receipts {
     /** A receipt is final, so it waits until the ledger can be read. */
     private void request(List<LocalTopic> topics) {
         mirror.whenDone(
-                Defects.readWithDamage(mirror, topics, Wait.PATIENTLY),
+                Defects.readWithDamage(mirror, topics, Wait.PATIENTLY)
+                        .thenCombine(cuts.prepareReceipts(topics), (defects, prepared) -> defects),
                 defects -> request(topics, defects),
                 failure -> {
                     LOG.atInfo()
@@ -359,6 +368,8 @@ public final class Receipts {
             StartOffsets starts,
             ReceiptGroups groups,
             List<String> defects) {
+        long stoppedAtMs = stoppedAtMs(all);
+        Optional<Receipt.Cut> cut = cuts.reached(topic, stoppedAtMs);
         List<PartitionReceipt> partitions = new ArrayList<>();
         for (StopReport each : all) {
             LastPosition position = each.position();
@@ -387,6 +398,7 @@ public final class Receipts {
                     .map(CopyBack::endOffset)
                     .orElse(-1L);
             partitions.add(figures.get(each.id())
+                    .cutAt(cut.map(reached -> stoppedAtMs - reached.ageMs()).orElse(Long.MAX_VALUE))
                     .atLeast(handedOver)
                     .receipt(
                             number,
@@ -405,15 +417,21 @@ public final class Receipts {
                 topic.topicId(),
                 topic.desiredIndex(),
                 source.pinned(),
-                stoppedAtMs(all),
+                stoppedAtMs,
                 topic.role().wasDrained(),
                 topic.role().lastStop().forced(),
                 partitions,
                 groups.rows(),
-                differences(topic, starts, defects, notice -> true),
+                differences(topic, starts, defects, notice -> cut.isEmpty() || !concernsSyncedOffsets(notice)),
                 groups.omitted(),
-                offsetsAgeMs(List.of(topic)),
-                false);
+                cut.isPresent() ? Long.valueOf(cut.get().ageMs()) : offsetsAgeMs(List.of(topic)),
+                false,
+                cut.orElse(null));
+    }
+
+    /** A consistent failover takes the offsets from its cut instead. */
+    static boolean concernsSyncedOffsets(Notice difference) {
+        return difference.is(StatusCode.OFFSETS_OUTDATED) || difference.is(StatusCode.OFFSETS_NOT_SYNCED);
     }
 
     /**
@@ -451,6 +469,7 @@ public final class Receipts {
             differences.add(starts.summary(mirror.compacted(topic.name())));
         }
         differences.addAll(notRestored(topic));
+        cuts.differences(topic).forEach(notice -> differences.add(notice.text()));
         syncs.differences(topic.name()).stream()
                 .filter(synced)
                 .map(Notice::text)

@@ -40,6 +40,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -136,8 +137,8 @@ public final class StopCommands {
                                 "Nothing was stopped. " + mirror.leadership().quorumProblem()));
                 return;
             }
-            List<String> topics =
-                    stop.admit(statuses).stream().map(LocalTopic::name).toList();
+            List<LocalTopic> admitted = stop.admit(statuses);
+            List<String> topics = admitted.stream().map(LocalTopic::name).toList();
             if (stop.drains() && (!topics.isEmpty() || request.hasPatterns())) {
                 DrainRun drain = new DrainRun(mirror, source, leaders, discovery, syncs, switchovers, stop, statuses);
                 drains.keySet().removeIf(Operation::hasEnded);
@@ -145,6 +146,16 @@ public final class StopCommands {
                 mirror.onLoop(
                         drain.start(),
                         result -> countLosses(stop, () -> onDrained(stop, result)),
+                        stop.operation()::fail);
+            } else if (stop.isConsistent() && !topics.isEmpty()) {
+                mirror.onLoop(
+                        receipts.cuts().review(admitted, review -> {
+                            if (review.refusal() != null) {
+                                stop.refuse(admitted, review.refusal());
+                            }
+                            return record(stop, review.refusal() == null ? topics : List.of());
+                        }),
+                        recorded -> {},
                         stop.operation()::fail);
             } else {
                 record(stop, topics);
@@ -226,9 +237,10 @@ public final class StopCommands {
                         + Texts.some(ranges));
     }
 
-    private void record(PendingStop stop, List<String> topics) {
+    /** The stage completes when the metadata has the stop. The operation reports its failure. */
+    private CompletionStage<Void> record(PendingStop stop, List<String> topics) {
         if (stop.operation().hasEnded()) {
-            return;
+            return CompletableFuture.completedFuture(null);
         }
         stop.operation().advance(State.STOPPING, 0, topics.size());
         // Only the response and the receipts wait for the warnings. A resumed operation finds its topics stopped.
@@ -239,17 +251,13 @@ public final class StopCommands {
                         stop.drains());
         if (topics.isEmpty()) {
             await(stop, topics, warnings);
-            return;
+            return CompletableFuture.completedFuture(null);
         }
-        mirror.onLoop(
-                mirror.cluster()
-                        .setDesired(
-                                mirror.name(),
-                                topics,
-                                Desired.STOPPED,
-                                stop.request().permits()),
-                done -> await(stop, topics, warnings),
-                stop.operation()::fail);
+        CompletionStage<Void> recorded = mirror.cluster()
+                .setDesired(
+                        mirror.name(), topics, Desired.STOPPED, stop.request().permits());
+        mirror.onLoop(recorded, done -> await(stop, topics, warnings), stop.operation()::fail);
+        return recorded;
     }
 
     private void await(PendingStop stop, List<String> recorded, CompletableFuture<List<Notice>> warnings) {

@@ -37,6 +37,8 @@ public record LedgerEntry(
         QUARANTINED,
         /** Records written here after a stop are not at the source, which is the leading side again. */
         FAILBACK_CUT,
+        /** A consistent failover truncated the records beyond its cut. The mark is the stop id. */
+        BEYOND_CUT,
         /** A compacted topic was not fetched for longer than its tombstones are kept. */
         COMPACTION_GAP,
         /** A group's committed offset was above a cut. */

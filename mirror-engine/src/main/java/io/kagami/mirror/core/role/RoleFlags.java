@@ -26,6 +26,7 @@ public record RoleFlags(String mirror, Desired desired, Set<Permit> permits, For
     public static final Set<Permit> AFTER_HANDOVER = Set.of(Permit.HANDOVER, Permit.COPY_BACK);
 
     private static final Set<Permit> REFILL_MARKS = Set.of(Permit.RESTORE, Permit.COPY_BACK, Permit.RECOPYING);
+    private static final Set<Permit> STOP_OPTIONS = Set.of(Permit.CONSISTENT);
     private static final Set<Permit> PERMISSIONS =
             Set.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.ACCEPT_CONFIG);
 
@@ -42,7 +43,8 @@ public record RoleFlags(String mirror, Desired desired, Set<Permit> permits, For
                 mirror,
                 permits.contains(Permit.DRAIN),
                 permits.contains(Permit.FORCE),
-                forwarding.stage() != Forwarding.Stage.OFF);
+                forwarding.stage() != Forwarding.Stage.OFF,
+                select(permits, STOP_OPTIONS::contains));
         Push.Stage stage = push == null ? Push.Stage.OFF : push.stage();
         if (stage.isReadOnly()) {
             return new TopicRole.HandingOver(push.mirror(), stage == Push.Stage.HANDED_OVER, stop);

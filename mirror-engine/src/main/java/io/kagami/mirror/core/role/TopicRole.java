@@ -27,9 +27,15 @@ public sealed interface TopicRole {
      *
      * @param mirror null if the topic was never mirrored, or its mirror has been deleted
      * @param forwarded whether writes were forwarded until then
+     * @param options those of the failover that its steps must follow
      */
-    record Stop(String mirror, boolean drained, boolean forced, boolean forwarded) {
-        public static final Stop NONE = new Stop(null, false, false, false);
+    record Stop(String mirror, boolean drained, boolean forced, boolean forwarded, Set<Permit> options) {
+        public static final Stop NONE = new Stop(null, false, false, false, Set.of());
+
+        /** Whether the failover goes to the consistent cut. Only its receipt tells whether it has reached it. */
+        public boolean isConsistent() {
+            return options.contains(Permit.CONSISTENT);
+        }
     }
 
     /** @param lastPusher the mirror that has pushed the topic since it was last mirrored, or null */

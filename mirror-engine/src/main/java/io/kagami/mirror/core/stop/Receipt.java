@@ -15,6 +15,7 @@ import org.apache.kafka.common.Uuid;
  * @param offsetsAgeMs since all group offsets were last synced; null if the mirror syncs none, or an earlier release wrote the receipt
  * @param handover whether the topic was handed over to the mirror's cluster instead. The end offsets are then those of both clusters, and the group
  *     offsets are the target's.
+ * @param cut null unless the failover has taken all its topics to a consistent cut
  */
 public record Receipt(
         String mirror,
@@ -30,7 +31,14 @@ public record Receipt(
         List<String> differences,
         int groupsOmitted,
         Long offsetsAgeMs,
-        boolean handover) {
+        boolean handover,
+        Cut cut) {
+    /**
+     * @param ageMs at the stop
+     * @param counted whether the cut relies on counting the markers of transaction version 1
+     */
+    public record Cut(long ageMs, boolean counted) {}
+
     public Receipt(
             String mirror,
             String topic,
@@ -58,7 +66,8 @@ public record Receipt(
                 differences,
                 groupsOmitted,
                 null,
-                false);
+                false,
+                null);
     }
 
     /** The same receipt with all group offsets omitted, which is small enough to stay in memory. */
@@ -77,7 +86,8 @@ public record Receipt(
                 differences,
                 groupsOmitted + groups.size(),
                 offsetsAgeMs,
-                handover);
+                handover,
+                cut);
     }
 
     /**

@@ -1,6 +1,7 @@
 package io.kagami.mirror.core.stop;
 
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -31,7 +32,12 @@ public final class ReceiptText {
         if (receipt.forced()) {
             parts.add("forced");
         }
-        if (receipt.offsetsAgeMs() != null && !receipt.drained()) {
+        if (receipt.cut() != null) {
+            parts.add("at a consistent cut " + seconds(receipt.cut().ageMs()) + " before failover"
+                    + (receipt.cut().counted()
+                            ? " (" + StatusCode.CUT_COUNTED.of().cause() + ")"
+                            : ""));
+        } else if (receipt.offsetsAgeMs() != null && !receipt.drained()) {
             parts.add(offsetsAge(receipt.offsetsAgeMs()));
         }
         return String.join(", ", parts)

@@ -23,6 +23,11 @@ public record StopFigures(long sourceEnd, long measuredAtMs, long hadAllAtMs, do
         return offset <= sourceEnd ? this : new StopFigures(offset, -1, -1, bytesPerOffset, silent);
     }
 
+    /** These figures, after a failover to a cut of this time has dropped later transactions. */
+    public StopFigures cutAt(long atMs) {
+        return new StopFigures(sourceEnd, measuredAtMs, Math.min(hadAllAtMs, atMs), bytesPerOffset, silent);
+    }
+
     /**
      * The partition's part of a receipt.
      *

@@ -34,7 +34,7 @@ class RoleRulesTest {
     private static final Path MANUAL = Path.of("..", "docs", "mirror", "roles.md");
     private static final String HEADER = "| Role | Runs | Changes nothing | Needs `--force` | Is refused |";
     private static final String MIRROR = "m";
-    private static final Stop STOP = new Stop(MIRROR, false, false, false);
+    private static final Stop STOP = new Stop(MIRROR, false, false, false, Set.of());
 
     private static Mirrored mirrored(boolean paused, Refill refill, Trigger trigger) {
         return new Mirrored(MIRROR, paused, refill, trigger, Set.of());

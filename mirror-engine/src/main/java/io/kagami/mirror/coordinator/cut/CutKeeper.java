@@ -1,0 +1,367 @@
+package io.kagami.mirror.coordinator.cut;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.coordinator.cut.core.ProvenCut;
+import io.kagami.mirror.coordinator.operation.TopicResults;
+import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.sync.Syncs;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Advances and stores the cut in rounds, and tells all brokers what their logs must keep for it. Whatever fails here, mirroring goes on, and the stored
+ * cut stays until another is proven or it is known to be unusable. Used on the mirror's loop only.
+ */
+final class CutKeeper {
+    private static final Logger LOG = LoggerFactory.getLogger(CutKeeper.class);
+    private static final long ROUND_MS = 500;
+    /** A round of a larger mirror takes a millisecond for this many partitions. */
+    private static final int PARTITIONS_PER_MS = 4;
+
+    private static final int ROUNDS_PER_HOLD = 4;
+    private static final long DISCOVERY_MS = 10_000;
+    /** The pause after a cause that only a change on the source removes. */
+    private static final long BLOCKED_MS = 5_000;
+
+    private static final Set<StatusCode> BLOCKS = EnumSet.of(
+            StatusCode.CUT_DENIED,
+            StatusCode.CUT_TOPIC_HIDDEN,
+            StatusCode.CUT_RECORD_UNKNOWN,
+            StatusCode.CUT_GROUPS_DENIED,
+            StatusCode.CUT_SOURCE_IS_MIRROR,
+            StatusCode.CUT_TOO_LARGE);
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final Syncs syncs;
+    private final StoredCut stored;
+    private final BooleanSupplier inUse;
+    private final Runnable discover;
+
+    private CutSession session;
+    /** Whether the stored cut is the session's previous one, so that its changes suffice. */
+    private boolean continued;
+    /** Whether the stored cut must be deleted. */
+    private boolean invalid;
+    /** By topic and partition, how far the log start offsets may follow the source's. */
+    private Map<String, List<Long>> sourceStarts = Map.of();
+    /** Why the last session has ended or could not start, until a cut is stored. */
+    private Notice halted;
+    /** Why the last round could not read the source or store the cut. */
+    private Notice failed;
+
+    private long provenAtMs = Long.MIN_VALUE;
+    private long stalledMs;
+    private long nextDiscoveryMs = Long.MIN_VALUE;
+    private int partitions;
+    private boolean running;
+    private boolean holding;
+
+    /**
+     * @param inUse whether a failover needs the stored cut to stay as it is
+     * @param discover looks for new topics and partitions on the source
+     */
+    CutKeeper(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Syncs syncs,
+            StoredCut stored,
+            BooleanSupplier inUse,
+            Runnable discover) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.syncs = syncs;
+        this.stored = stored;
+        this.inUse = inUse;
+        this.discover = discover;
+    }
+
+    /** Must be called at the start, and after each change of the mirror's configuration. */
+    void wake() {
+        if (!running) {
+            running = true;
+            round();
+        }
+        if (!holding) {
+            hold(mirror.executor().elapsedMs());
+        }
+    }
+
+    private long roundMs() {
+        return Math.max(ROUND_MS, partitions / PARTITIONS_PER_MS);
+    }
+
+    private void round() {
+        long startedAtMs = mirror.executor().elapsedMs();
+        stored.settle().thenCompose(loaded -> step()).whenComplete((done, failure) -> {
+            long periodMs = failure == null ? roundMs() : onFailure(Causes.of(failure));
+            running = mirror.config().keepsCut() || !stored.isEmpty();
+            if (running) {
+                mirror.executor()
+                        .after(
+                                Math.max(
+                                        periodMs / 5,
+                                        startedAtMs
+                                                + periodMs
+                                                - mirror.executor().elapsedMs()),
+                                this::round);
+            } else {
+                endSession();
+            }
+        });
+    }
+
+    private CompletableFuture<?> step() {
+        if (inUse.getAsBoolean()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        List<LocalTopic> topics = mirror.config().keepsCut() ? CutScope.mirrored(mirror) : List.of();
+        Optional<Notice> forwarded = forwarded(topics);
+        boolean spent = stored.header()
+                .filter(header -> header.applied() || !header.problem().isEmpty())
+                .isPresent();
+        if (invalid || ((topics.isEmpty() || forwarded.isPresent() || spent) && !stored.isEmpty())) {
+            endSession();
+            return stored.delete(() -> !inUse.getAsBoolean()).thenAccept(deleted -> invalid &= !deleted);
+        }
+        if (topics.isEmpty() || forwarded.isPresent() || !mirror.cluster().hasFormat8()) {
+            endSession();
+            halted = topics.isEmpty() ? null : forwarded.orElseGet(StatusCode.CUT_NEEDS_UPGRADE::of);
+            return CompletableFuture.completedFuture(null);
+        }
+        if (session != null && !session.scope().local().equals(CutScope.Local.of(mirror))) {
+            endSession();
+        }
+        List<String> copies = topics.stream()
+                .map(LocalTopic::name)
+                .filter(source.mirrors()::isCopy)
+                .toList();
+        if (!copies.isEmpty()) {
+            invalid = !stored.isEmpty();
+            throw new Halt(StatusCode.CUT_SOURCE_IS_MIRROR.of(Texts.named(copies, Printable::of)));
+        }
+        return session == null ? start() : advance(session);
+    }
+
+    static Optional<Notice> forwarded(List<LocalTopic> topics) {
+        List<String> names = topics.stream()
+                .filter(LocalTopic::isForwarded)
+                .map(LocalTopic::name)
+                .toList();
+        return TopicResults.naming(StatusCode.CUT_FORWARDED, names).stream().findAny();
+    }
+
+    private CompletableFuture<?> start() {
+        return Stages.<Void>of(done -> source.mirrors().refresh(() -> done.complete(null)))
+                .thenCompose(refreshed -> CutScope.read(mirror, source))
+                .thenCompose(scope -> {
+                    CutSession next = new CutSession(mirror, source, leaders, scope);
+                    partitions = scope.mirroredPartitions().size();
+                    return next.start(syncs.groupsOf(scope.topics().stream()
+                                    .map(CutScope.Topic::name)
+                                    .toList()))
+                            .whenComplete((done, failure) -> {
+                                session = next;
+                                if (failure != null) {
+                                    endSession();
+                                } else if (halted != null
+                                        && !halted.is(StatusCode.CUT_TOO_LARGE)
+                                        && !halted.is(StatusCode.CUT_RECORD_UNKNOWN)) {
+                                    halted = null;
+                                }
+                            });
+                });
+    }
+
+    private CompletableFuture<?> advance(CutSession current) {
+        return current.round(this::onTruncations)
+                .exceptionallyCompose(failure -> {
+                    // The tracker may have taken only part of its input.
+                    invalid |= Causes.of(failure) instanceof Halt halt
+                            && halt.notice().is(StatusCode.CUT_MISMATCH)
+                            && current.tracker().counts();
+                    endSession();
+                    return CompletableFuture.failedFuture(failure);
+                })
+                .thenCompose(unread -> store(current).thenCompose(done -> {
+                    failed = unread.map(failure -> StatusCode.CUT_FAILED.of(Texts.reason(failure)))
+                            .orElse(null);
+                    if (!current.tracker().absentPartitions().isEmpty()) {
+                        discover();
+                    }
+                    return unread.isEmpty() ? CompletableFuture.completedFuture(null) : refreshScope(current);
+                }));
+    }
+
+    /** A request has failed, so a leader or a topic may have changed. */
+    private CompletableFuture<Void> refreshScope(CutSession current) {
+        return CutScope.read(mirror, source).thenAccept(scope -> {
+            if (!scope.equals(current.scope())) {
+                endSession();
+            }
+        });
+    }
+
+    private void onTruncations(MirrorPartition id, Cuts truncations) {
+        invalid |=
+                stored.partition(id).filter(cut -> !cut.survives(truncations)).isPresent();
+    }
+
+    private CompletableFuture<Void> store(CutSession current) {
+        boolean whole = !continued;
+        Map<String, List<Long>> starts = current.tracker().sourceStarts();
+        Optional<ProvenCut> cut = invalid ? Optional.empty() : current.tracker().takeCut(whole);
+        if (cut.isEmpty()) {
+            sourceStarts = stored.header().isEmpty() ? starts : sourceStarts;
+            return CompletableFuture.completedFuture(null);
+        }
+        continued = false;
+        return stored.replace(
+                        cut.get(),
+                        current.scope(),
+                        groupFilter(current.scope().local().filters()),
+                        whole,
+                        () -> !inUse.getAsBoolean())
+                .thenAccept(written -> {
+                    continued = written;
+                    if (written) {
+                        sourceStarts = starts;
+                        halted = null;
+                        stalledMs = cut.get().atMs() > provenAtMs ? 0 : stalledMs;
+                        provenAtMs = cut.get().atMs();
+                    }
+                });
+    }
+
+    static String groupFilter(Map<MirrorKey, List<String>> filters) {
+        return filters.getOrDefault(MirrorKey.GROUPS_INCLUDE, List.of()) + " "
+                + filters.getOrDefault(MirrorKey.GROUPS_EXCLUDE, List.of());
+    }
+
+    /** Returns the time between the start of this round and that of the next. */
+    private long onFailure(Throwable failure) {
+        if (!(failure instanceof Halt halt)) {
+            failed = StatusCode.CUT_FAILED.of(Texts.reason(failure));
+            return 2 * roundMs();
+        }
+        if (halted == null || !halted.code().equals(halt.notice().code())) {
+            LOG.atWarn()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("reason", halt.notice().text())
+                    .log("The consistent cut cannot advance; mirroring continues");
+        }
+        endSession();
+        halted = halt.notice();
+        if (halted.is(StatusCode.CUT_WAITS_FOR_TOPICS)) {
+            discover();
+        }
+        return !invalid && BLOCKS.stream().anyMatch(halted::is) ? Math.max(BLOCKED_MS, 10 * roundMs()) : roundMs();
+    }
+
+    private void discover() {
+        if (mirror.executor().elapsedMs() >= nextDiscoveryMs) {
+            nextDiscoveryMs = mirror.executor().elapsedMs() + DISCOVERY_MS;
+            discover.run();
+        }
+    }
+
+    private void endSession() {
+        if (session != null) {
+            session.close();
+        }
+        session = null;
+        continued = false;
+        failed = null;
+    }
+
+    /** Has a timer of its own, because a round can wait long for the source. A broker that has restarted cleans nothing before it is told. */
+    private void hold(long previousMs) {
+        long nowMs = mirror.executor().elapsedMs();
+        holding = mirror.config().keepsCut();
+        if (!holding) {
+            return;
+        }
+        stalledMs += source.isReachable() && !inUse.getAsBoolean() ? nowMs - previousMs : 0;
+        boolean expired = stalledMs >= mirror.config().cutStallMs();
+        if (expired && !stored.isEmpty()) {
+            invalid = true;
+        }
+        if (stored.isLoaded()) {
+            boolean releases = expired && stored.isEmpty();
+            Map<Uuid, List<CutHold>> holds = releases ? Map.of() : holds();
+            stalledMs = releases ? 0 : stalledMs;
+            leaders.broadcast(peer -> peer.hold(holds), () -> {});
+        }
+        mirror.executor().after(ROUNDS_PER_HOLD * roundMs(), () -> hold(nowMs));
+    }
+
+    /** Before the first cut, only the log start offsets are held, so that no deletion overtakes the scans. */
+    private Map<Uuid, List<CutHold>> holds() {
+        Map<Uuid, List<CutHold>> holds = new HashMap<>();
+        for (CutScope.Topic topic :
+                session == null ? List.<CutScope.Topic>of() : session.scope().topics()) {
+            holds.put(
+                    topic.topicId(),
+                    topic.all().stream()
+                            .map(at -> new CutHold(
+                                    Long.MAX_VALUE, Long.MAX_VALUE, sourceStart(topic.name(), at.partition())))
+                            .toList());
+        }
+        stored.topics()
+                .forEach((name, topic) -> holds.put(
+                        topic.topicId(),
+                        IntStream.range(0, topic.partitions().size())
+                                .mapToObj(number -> new CutHold(
+                                        topic.partition(number).stableOffset(),
+                                        topic.partition(number).endOffset(),
+                                        sourceStart(name, number)))
+                                .toList()));
+        return holds;
+    }
+
+    private long sourceStart(String topic, int partition) {
+        List<Long> starts = sourceStarts.getOrDefault(topic, List.of());
+        return partition < starts.size() ? starts.get(partition) : 0;
+    }
+
+    /** Whether the stored cut is about to be deleted. */
+    boolean isInvalid() {
+        return invalid;
+    }
+
+    /** Why the cut does not advance, if that is known. */
+    Optional<Notice> obstacle() {
+        return Optional.ofNullable(halted).or(() -> Optional.ofNullable(failed)).or(() -> Optional.ofNullable(session)
+                .flatMap(CutSession::obstacle));
+    }
+
+    void close() {
+        endSession();
+    }
+}

@@ -1,0 +1,105 @@
+package io.kagami.mirror.coordinator.cut;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceGroups;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.protocol.Errors;
+
+/** One read of the source's committed offsets that succeeds only if it is complete. A denied group ends it with a {@link Halt}. Used on the mirror's loop only. */
+final class SourceOffsets implements SourceGroups.Reader {
+    private final BiConsumer<String, Map<At, There>> receiver;
+    private final CompletableFuture<Void> result = new CompletableFuture<>();
+    private final Set<String> denied = new TreeSet<>();
+    private String problem;
+    private long entries;
+
+    private SourceOffsets(BiConsumer<String, Map<At, There>> receiver) {
+        this.receiver = receiver;
+    }
+
+    /** Reads the listed groups and the named ones, as far as the mirror selects them. */
+    static CompletableFuture<Void> readAll(
+            MirrorContext mirror,
+            SourceCluster source,
+            Set<String> named,
+            Set<At> partitions,
+            BiConsumer<String, Map<At, There>> receiver) {
+        SourceOffsets reader = new SourceOffsets(receiver);
+        reader.of(mirror, source, named, partitions).read();
+        return reader.result;
+    }
+
+    static CompletableFuture<Void> requireVisible(
+            MirrorContext mirror, SourceCluster source, Set<String> groups, Set<At> partitions) {
+        SourceOffsets reader = new SourceOffsets((group, offsets) -> {});
+        reader.of(mirror, source, groups, partitions).readKnown();
+        return reader.result;
+    }
+
+    private SourceGroups of(MirrorContext mirror, SourceCluster source, Set<String> named, Set<At> partitions) {
+        TopicSelector selected = mirror.config().syncs().groups();
+        Set<String> known = named.stream().filter(selected::matches).collect(Collectors.toSet());
+        return new SourceGroups(
+                source, mirror.executor(), new SourceGroups.Query(selected, known, List.of(), partitions, false), this);
+    }
+
+    @Override
+    public void onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs, Runnable next) {
+        groups.forEach((group, offsets) -> {
+            offsets.errors()
+                    .values()
+                    .forEach(error -> onProblem(
+                            "an offset of group " + Printable.of(group) + " cannot be read: " + error.name()));
+            entries += offsets.committed().size();
+            if (entries <= CutSession.ENTRIES_MAX) {
+                receiver.accept(group, offsets.committed());
+            }
+        });
+        next.run();
+    }
+
+    /** A group ID counts as one entry for each 256 characters. */
+    @Override
+    public boolean admits(String group) {
+        entries += 1 + group.length() / 256;
+        return entries <= CutSession.ENTRIES_MAX;
+    }
+
+    @Override
+    public void onDenied(String group) {
+        denied.add(group);
+    }
+
+    @Override
+    public void onProblem(String text) {
+        problem = text;
+    }
+
+    @Override
+    public void onEnd(Map<String, SourceGroups.Unsupported> unsupported, boolean complete) {
+        if (!denied.isEmpty()) {
+            result.completeExceptionally(new Halt(StatusCode.CUT_GROUPS_DENIED.of(Texts.named(denied, Printable::of))));
+        } else if (entries > CutSession.ENTRIES_MAX) {
+            result.completeExceptionally(new Halt(StatusCode.CUT_TOO_LARGE.of()));
+        } else if (problem != null) {
+            result.completeExceptionally(new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), problem));
+        } else {
+            result.complete(null);
+        }
+    }
+}

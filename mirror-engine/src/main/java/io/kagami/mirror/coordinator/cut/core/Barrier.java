@@ -1,0 +1,81 @@
+package io.kagami.mirror.coordinator.cut.core;
+
+import java.util.Collection;
+import java.util.Map;
+
+/**
+ * One moment on the source. Once the cut includes all that the logs had then, it can also take the plain offset commits and the deletions that came
+ * before. A barrier with {@link SourceEnds#states} is also an anchor, from which {@link MarkerChain} counts.
+ */
+final class Barrier {
+    private final long number;
+    private final long readAtMs;
+    /** The number of commits that were known before it. */
+    private final long commits;
+    /** By the index of the log, as are the next two. */
+    private final long[] ends;
+
+    private final int[] brokers;
+    private final long[] sourceStarts;
+    private final Map<Integer, SourceEnds.Bracket> states;
+    private final Map<CutOffsets.Key, CutOffsets.Write> plainCommits;
+
+    Barrier(
+            long number,
+            long commits,
+            SourceEnds read,
+            Collection<TrackedLog> logs,
+            Map<CutOffsets.Key, CutOffsets.Write> plainCommits) {
+        this.number = number;
+        this.readAtMs = read.readAtMs();
+        this.commits = commits;
+        this.ends = logs.stream()
+                .mapToLong(log -> read.logs().get(log.at()).offset())
+                .toArray();
+        this.brokers = logs.stream()
+                .mapToInt(log -> read.logs().get(log.at()).broker())
+                .toArray();
+        this.sourceStarts = logs.stream().mapToLong(TrackedLog::sourceStart).toArray();
+        this.states = read.states();
+        this.plainCommits = plainCommits;
+    }
+
+    long number() {
+        return number;
+    }
+
+    long readAtMs() {
+        return readAtMs;
+    }
+
+    long commits() {
+        return commits;
+    }
+
+    long end(TrackedLog log) {
+        return ends[log.index()];
+    }
+
+    int broker(TrackedLog log) {
+        return brokers[log.index()];
+    }
+
+    long sourceStart(TrackedLog log) {
+        return sourceStarts[log.index()];
+    }
+
+    /** Null unless it is an anchor. */
+    SourceEnds.Bracket bracket(int statePartition) {
+        return states.get(statePartition);
+    }
+
+    Map<CutOffsets.Key, CutOffsets.Write> plainCommits() {
+        return plainCommits;
+    }
+
+    /** Takes over what an earlier barrier was to admit. */
+    void replace(Barrier earlier) {
+        earlier.plainCommits.forEach(plainCommits::putIfAbsent);
+        earlier.plainCommits.clear();
+    }
+}

@@ -1,0 +1,25 @@
+package io.kagami.mirror.core.cut;
+
+import io.kagami.protocol.status.Notice;
+
+/**
+ * What a failover to the cut does to one log.
+ *
+ * @param problem why the log cannot be taken to the cut, or null
+ * @param truncationOffset the first COMMIT marker that is not kept, or -1 if there is none
+ * @param offsets the number that the truncation removes
+ * @param plainRecords the removed records that belong to no transaction
+ * @param commits the committed transactions that the log loses, whether their records are removed or aborted
+ */
+public record CutPlan(
+        Notice problem,
+        long startOffset,
+        long truncationOffset,
+        long offsets,
+        long plainRecords,
+        long commits,
+        long bytes) {
+    public static CutPlan refused(Notice problem) {
+        return new CutPlan(problem, -1, -1, 0, 0, 0, 0);
+    }
+}

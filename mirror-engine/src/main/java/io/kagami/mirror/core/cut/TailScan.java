@@ -1,0 +1,59 @@
+package io.kagami.mirror.core.cut;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ControlRecord;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.Set;
+
+/** Finds the {@link CutPlan} in the batches from a cut's end offset on. */
+public final class TailScan implements HeaderReader {
+    private final Set<Long> kept;
+    /** The producers with records whose marker has not been read yet. */
+    private final Set<Long> open;
+
+    private long truncationOffset = -1;
+    private long plainRecords;
+    private long commits;
+    private long bytes;
+
+    public TailScan(PartitionCut cut) {
+        this.kept = new HashSet<>(cut.committed());
+        this.open = new HashSet<>(cut.undecided());
+    }
+
+    @Override
+    public boolean read(ByteBuffer header, int at, ControlRecord control) {
+        PieceScan.pieceOf(header, at, control).ifPresent(this::add);
+        if (truncationOffset >= 0) {
+            bytes += BatchHeader.sizeInBytes(header, at);
+            if (!BatchHeader.transactional(header, at) && !BatchHeader.control(header, at)) {
+                plainRecords += BatchHeader.recordCount(header, at);
+            }
+        }
+        return true;
+    }
+
+    private void add(Piece piece) {
+        if (!piece.hasMarker()) {
+            open.add(piece.producerId());
+            return;
+        }
+        boolean hasRecords = open.remove(piece.producerId());
+        if (!kept.remove(piece.producerId()) && hasRecords && piece.committed()) {
+            commits++;
+            truncationOffset = truncationOffset < 0 ? piece.markerOffset() : truncationOffset;
+        }
+    }
+
+    public CutPlan plan(long startOffset, long endOffset) {
+        return new CutPlan(
+                null,
+                startOffset,
+                truncationOffset,
+                truncationOffset < 0 ? 0 : endOffset - truncationOffset,
+                plainRecords,
+                commits,
+                bytes);
+    }
+}

@@ -1,0 +1,69 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.log.LogSlice;
+import io.kagami.log.LogView;
+import io.kagami.log.StorageFault;
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.ControlRecord;
+import io.kagami.mirror.core.cut.HeaderReader;
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+
+/** Reads the batch headers of a log, and skips the records of large batches. It blocks on the disk. */
+final class LogHeaders {
+    private static final int HEADER_BYTES = BatchHeader.V2_HEADER + ControlRecord.PREFIX_BYTES;
+    private static final int WINDOW_BYTES = 16 << 10;
+    private static final int SLICE_BYTES = 64 << 20;
+
+    private final ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
+
+    /**
+     * Returns the offset up to which it has read, which is {@code toOffset} unless the reader or the limit has ended it.
+     *
+     * @param bytesMax it stops once the batches add up to this
+     */
+    long read(LogView view, long fromOffset, long toOffset, long bytesMax, HeaderReader reader) {
+        long offset = fromOffset;
+        for (long bytes = 0; offset < toOffset && bytes < bytesMax; ) {
+            try (LogSlice slice = view.read(offset, toOffset, SLICE_BYTES, true).orElse(null)) {
+                if (slice == null) {
+                    return toOffset;
+                }
+                window.limit(0);
+                int windowPosition = 0;
+                for (int position = 0, size = 0; position < slice.sizeInBytes(); position += size) {
+                    if (Math.min(slice.sizeInBytes(), position + HEADER_BYTES) > windowPosition + window.limit()) {
+                        fill(slice, position, size > WINDOW_BYTES ? HEADER_BYTES : WINDOW_BYTES);
+                        windowPosition = position;
+                    }
+                    int at = position - windowPosition;
+                    size = BatchHeader.sizeInBytes(window, at);
+                    if (size < BatchHeader.V0_MIN
+                            || size > slice.sizeInBytes() - position
+                            || BatchHeader.lastOffset(window, at) < offset) {
+                        throw new StorageFault("the batch at offset " + offset + " is damaged", null);
+                    }
+                    offset = BatchHeader.lastOffset(window, at) + 1;
+                    if (!reader.read(window, at, ControlRecord.of(window, at, Math.min(window.limit(), at + size)))) {
+                        return offset;
+                    }
+                }
+                bytes += slice.sizeInBytes();
+            } catch (IOException e) {
+                throw new StorageFault("cannot read the batch at offset " + offset + ": " + e.getMessage(), e);
+            }
+        }
+        return offset;
+    }
+
+    private void fill(LogSlice slice, int position, int bytes) throws IOException {
+        window.clear().limit(Math.min(bytes, slice.sizeInBytes() - position));
+        while (window.hasRemaining()) {
+            if (slice.channel().read(window, slice.position() + position + window.position()) < 0) {
+                throw new EOFException("the segment ends before its batches do");
+            }
+        }
+        window.flip();
+    }
+}

@@ -1,0 +1,35 @@
+package io.kagami.mirror.ports;
+
+import java.nio.ByteBuffer;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * What a mirror's coordinator stores for a failover, as named rows that only it interprets. They are deleted with the mirror. A write requires format
+ * version 8. Any thread; nothing blocks.
+ */
+public interface FailoverStore {
+    /** The most that one write may have, in names and values. */
+    int WRITE_BYTES_MAX = 8 << 20;
+
+    /** The codes are stored. */
+    enum Table {
+        CUT(0);
+
+        private final int code;
+
+        Table(int code) {
+            this.code = code;
+        }
+
+        public int code() {
+            return code;
+        }
+    }
+
+    /** No write of an earlier coordinator is accepted afterwards. */
+    CompletionStage<Map<String, ByteBuffer>> load(String mirror, Table table);
+
+    /** Commits all rows or none; a null value deletes its row. It fails unless this node is the coordinator. After a failure, only a load tells the outcome. */
+    CompletionStage<Void> write(String mirror, Table table, Map<String, ByteBuffer> rows);
+}

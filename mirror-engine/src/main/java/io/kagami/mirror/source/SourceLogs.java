@@ -1,0 +1,217 @@
+package io.kagami.mirror.source;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.protocol.client.Connection;
+import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.records.RecordSlices;
+import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Lists the offsets of source partitions and follows whole topics, on one connection of its own per broker. It sends only to the leaders of the last
+ * metadata. A future completes on the loop, after all its requests have ended. Used on the mirror's loop only.
+ */
+public final class SourceLogs {
+    private static final int PARTITION_BYTES = 1 << 20;
+    private static final int RESPONSE_BYTES = 4 << 20;
+
+    /** A partition's error. */
+    public static final class Unreadable extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+        private final transient At partition;
+        private final Errors error;
+
+        Unreadable(At partition, Errors error) {
+            super(partition.topic() + "-" + partition.partition() + ": " + error.name(), null, false, false);
+            this.partition = partition;
+            this.error = error;
+        }
+
+        public At partition() {
+            return partition;
+        }
+
+        public Errors error() {
+            return error;
+        }
+    }
+
+    public record Offset(int broker, long offset) {}
+
+    /** Takes the batches of one partition. */
+    public interface Reader {
+        /** Returns the offset from which to continue. The buffer is valid only during the call, and its last batch may be incomplete. */
+        long read(At partition, long fromOffset, ByteBuffer batches);
+    }
+
+    private final SourceCluster source;
+    private final Flow flow;
+    private final Map<Integer, Connection> connections = new HashMap<>();
+    private boolean closed;
+
+    public SourceLogs(MirrorContext mirror, SourceCluster source) {
+        this.source = source;
+        this.flow = new Flow(mirror.executor());
+    }
+
+    /** The cluster ID is checked before each new connection. */
+    private CompletableFuture<Connection> connection(int broker) {
+        Connection known = connections.get(broker);
+        if (known != null && known.open()) {
+            return CompletableFuture.completedFuture(known);
+        }
+        return Stages.of(result -> source.metadata(
+                List.of(),
+                checked -> source.connect(
+                        broker,
+                        connection -> result.complete(register(broker, connection)),
+                        result::completeExceptionally),
+                result::completeExceptionally));
+    }
+
+    private Connection register(int broker, Connection connection) {
+        Connection replaced = closed ? connection : connections.put(broker, connection);
+        if (replaced != null) {
+            replaced.close();
+        }
+        return connection;
+    }
+
+    private int leader(At at) {
+        return source.leader(at.topic(), at.partition()).node();
+    }
+
+    private CompletableFuture<?> onLeaders(
+            Stream<At> partitions, BiFunction<Connection, Set<At>, CompletableFuture<?>> work) {
+        Map<Integer, Set<At>> byLeader = partitions.collect(
+                Collectors.groupingBy(this::leader, TreeMap::new, Collectors.toCollection(LinkedHashSet::new)));
+        return CompletableFuture.allOf(byLeader.entrySet().stream()
+                .map(led -> led.getKey() < 0
+                        ? CompletableFuture.failedFuture(
+                                new Unreadable(led.getValue().iterator().next(), Errors.LEADER_NOT_AVAILABLE))
+                        : connection(led.getKey()).thenCompose(connection -> work.apply(connection, led.getValue())))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    /** Returns a result for each lookup. A broker gets its parts of them without a pause, and handles them in this order. */
+    public CompletableFuture<List<Map<At, Offset>>> list(List<List<At>> lookups, OffsetQuery query) {
+        List<Map<At, Offset>> results =
+                lookups.stream().<Map<At, Offset>>map(lookup -> new HashMap<>()).toList();
+        return onLeaders(
+                        lookups.stream().flatMap(List::stream),
+                        (connection, led) -> CompletableFuture.allOf(IntStream.range(0, lookups.size())
+                                .mapToObj(i -> list(
+                                        connection,
+                                        lookups.get(i).stream()
+                                                .filter(led::contains)
+                                                .toList(),
+                                        query,
+                                        results.get(i)))
+                                .toArray(CompletableFuture<?>[]::new)))
+                .thenApply(done -> results);
+    }
+
+    private CompletableFuture<?> list(
+            Connection connection, List<At> partitions, OffsetQuery query, Map<At, Offset> into) {
+        if (partitions.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return flow.on(source.listOffsets(TargetLogs.topicPartitions(partitions), query)
+                        .sendTo(connection::send))
+                .thenAccept(results -> results.forEach((partition, result) -> {
+                    At at = new At(partition.topic(), partition.partition());
+                    if (!result.ok() || result.value() < 0) {
+                        throw new Unreadable(at, result.ok() ? Errors.OFFSET_NOT_AVAILABLE : result.error());
+                    }
+                    into.put(at, new Offset(connection.node().id(), result.value()));
+                }));
+    }
+
+    /**
+     * Reads partitions of one topic up to the high watermarks that they have now, or further.
+     *
+     * @param positions are moved along, also if the read fails
+     */
+    public CompletableFuture<?> read(Uuid topicId, Map<At, Long> positions, Reader reader) {
+        Map<At, Long> targets = new HashMap<>();
+        return onLeaders(
+                positions.keySet().stream(),
+                (connection, led) -> flow.iterate(List.copyOf(led), List::isEmpty, behind -> {
+                    String topic = behind.get(0).topic();
+                    SourceKey key = new SourceKey(topic, topicId, 0);
+                    Map<Integer, Long> offsets =
+                            behind.stream().collect(Collectors.toMap(At::partition, positions::get));
+                    FetchRequestData request = FetchRequests.immediate(
+                            key,
+                            offsets,
+                            partition -> source.fencingEpoch(topic, partition),
+                            PARTITION_BYTES,
+                            RESPONSE_BYTES);
+                    return flow.on(connection.send(request, source.fetchVersionMax(key)))
+                            .thenApply(reply -> {
+                                try (reply) {
+                                    return onFetched(
+                                            (FetchResponseData) reply.body(), behind, positions, targets, reader);
+                                }
+                            });
+                }));
+    }
+
+    /** Returns the partitions that are still behind. */
+    private static List<At> onFetched(
+            FetchResponseData response,
+            List<At> requested,
+            Map<At, Long> positions,
+            Map<At, Long> targets,
+            Reader reader) {
+        if (response.errorCode() != 0) {
+            throw new Unreadable(requested.get(0), Errors.forCode(response.errorCode()));
+        }
+        boolean progress = false;
+        for (PartitionData data : response.responses().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .toList()) {
+            At at = new At(requested.get(0).topic(), data.partitionIndex());
+            if (data.errorCode() != 0 || !positions.containsKey(at)) {
+                throw new Unreadable(
+                        at, data.errorCode() == 0 ? Errors.UNKNOWN_SERVER_ERROR : Errors.forCode(data.errorCode()));
+            }
+            targets.putIfAbsent(at, data.highWatermark());
+            long from = positions.get(at);
+            positions.put(at, reader.read(at, from, RecordSlices.of(data)));
+            progress |= positions.get(at) > from;
+        }
+        List<At> behind = requested.stream()
+                .filter(at -> positions.get(at) < targets.getOrDefault(at, Long.MAX_VALUE))
+                .toList();
+        if (!progress && !behind.isEmpty()) {
+            throw new Unreadable(
+                    behind.get(0),
+                    response.throttleTimeMs() > 0 ? Errors.THROTTLING_QUOTA_EXCEEDED : Errors.OFFSET_NOT_AVAILABLE);
+        }
+        return behind;
+    }
+
+    public void close() {
+        closed = true;
+        connections.values().forEach(Connection::close);
+    }
+}
