@@ -2,6 +2,8 @@ package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.Stream;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.MirrorProgress;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.protocol.JsonText;
@@ -126,6 +128,27 @@ class PushCommandsTest {
         assertThat(shell.err().lines()).hasSize(2).allMatch(line -> line.startsWith("kagami: topic t: "));
     }
 
+    @ParameterizedTest
+    @CsvSource({"false, handover --yes", "false, push --off --yes", "true, push --off --yes"})
+    void topicsWithTheSameRefusalShareOneCompleteCommand(boolean terminal, String command) {
+        Notice running = StatusCode.HANDOVER_RUNNING.of();
+        respond(Stream.of("a", "pay.eu").map(topic -> TopicResult.of(topic, Errors.INVALID_REQUEST, running)).toList());
+        shell.live = terminal;
+
+        assertThat(run(command + " m --topics all --bootstrap-server dr:1")).isOne();
+        assertThat(shell.out() + shell.err())
+                .containsOnlyOnce("`kagami mirrors push m --topics 'a,pay\\.eu' --off --force --bootstrap-server dr:1`");
+    }
+
+    @Test
+    void aFailureSuggestsTheCommandForItsMirrorAndTopic() {
+        describe(List.of(), topic("a", "PUSHING", "PUSHING", null), topic("b", "PUSHING", "FAILED", FOREIGN));
+        shell.live = true;
+
+        assertThat(run("describe --bootstrap-server dr:1")).isZero();
+        assertThat(shell.out()).contains("`kagami mirrors push m --topics b --recreate --bootstrap-server dr:1`");
+    }
+
     @Test
     void aMirrorThatOnlyPushesIsDescribedAndFiltered() {
         describe(List.of(), topic("a", "HANDING_OVER", "PUSHING", null), topic("b", "PUSHING", "FAILED", FOREIGN));
@@ -133,7 +156,7 @@ class PushCommandsTest {
         assertThat(run("describe m")).isZero();
         assertThat(rows()).hasSize(3).endsWith("m a 0 100 40 60 HANDING_OVER", "m b 0 100 40 60 FAILED");
         assertThat(run("describe m --failed")).isZero();
-        assertThat(rows()).hasSize(2).endsWith("m b 0 FAILED " + FOREIGN.text());
+        assertThat(rows()).hasSize(2).endsWith("m b 0 FAILED " + FOREIGN.text(CommandContext.NONE.withMirror("m").withTopic("b")));
         assertThat(shell.err()).contains(Remedy.RECREATE_TARGET.command("m", "b"));
         assertThat(run("describe m --topics b --json")).isZero();
         assertThat(JsonText.write(JsonText.read(shell.out())).replace('"', '\''))

@@ -2,6 +2,7 @@ package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.mirrors.report.MirrorRows;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
@@ -71,7 +72,7 @@ class StatusCodesTest {
         MirrorSync sync =
                 configs(new SyncNotes(List.of(StatusCode.ACLS_SYNCED.of(1)), List.of(held, LATER), List.of(warning)));
 
-        assertThat(MirrorRows.remarks(Described.mirror("m", health, List.of(), List.of(sync))))
+        assertThat(MirrorRows.remarks(Described.mirror("m", health, List.of(), List.of(sync)), CommandContext.NONE))
                 .containsExactly(
                         "connected; differs: " + held.text(),
                         "sync of configs: differs: LATER {a=b}",

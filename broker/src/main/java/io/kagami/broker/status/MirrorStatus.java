@@ -1,5 +1,6 @@
 package io.kagami.broker.status;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
@@ -192,10 +193,11 @@ record MirrorStatus(
             notes.add(outdated);
         }
         MirrorHealth health = mirror.health();
+        CommandContext context = context(mirror);
         if (!failedOver && !health.isConnected() && !health.source().is(StatusCode.CONNECTING)) {
-            notes.add(health.source().text());
+            notes.add(health.source().text(context));
         }
-        health.remarks().forEach(notes::add);
+        health.remarks(context).forEach(notes::add);
         // Every sync fails without a source, which needs no further note.
         boolean unreachable = health.source().is(StatusCode.SOURCE_UNREACHABLE);
         for (MirrorSync sync : mirror.syncs()) {
@@ -207,7 +209,7 @@ record MirrorStatus(
                 sync.notes().forEach(note -> notes.add("Draining: " + note));
             }
         }
-        notes.addAll(pushNotes(pushes));
+        notes.addAll(pushNotes(pushes, context));
         notes.addAll(forwardNotes(mirror));
         String losses = mirror.losses().stream()
                 .filter(loss -> loss.unacknowledged() > 0)
@@ -220,8 +222,12 @@ record MirrorStatus(
         return notes;
     }
 
+    private static CommandContext context(MirrorDescription mirror) {
+        return CommandContext.NONE.withMirror(mirror.mirror());
+    }
+
     /** One example for each code. An open transaction is normal, and shows as lag. */
-    private static Collection<String> pushNotes(List<TopicSummary> pushes) {
+    private static Collection<String> pushNotes(List<TopicSummary> pushes, CommandContext context) {
         Map<String, String> byCode = new TreeMap<>();
         for (TopicSummary topic : pushes) {
             topic.notices().stream()
@@ -229,7 +235,7 @@ record MirrorStatus(
                     .forEach(each -> byCode.computeIfAbsent(
                             each.notice().code(),
                             code -> "Push of " + topic.name() + "-" + each.partition() + ": "
-                                    + each.notice().text()));
+                                    + each.notice().text(context.withTopic(topic.name()))));
         }
         return byCode.values();
     }
@@ -240,7 +246,7 @@ record MirrorStatus(
         for (ForwardedTopic topic : mirror.forwards()) {
             topic.faults()
                     .forEach(note -> byCode.computeIfAbsent(
-                            note.code(), code -> "Forwarding of " + topic.topic() + ": " + note.text()));
+                            note.code(), code -> "Forwarding of " + topic.topic() + ": " + note.text(context(mirror).withTopic(topic.topic()))));
         }
         return byCode.values();
     }
@@ -249,7 +255,7 @@ record MirrorStatus(
         return mirror.syncs().stream()
                 .filter(sync -> sync.details() != null)
                 .flatMap(sync -> sync.details().differences().stream()
-                        .map(difference -> "Difference in " + sync.name() + ": " + difference.text()))
+                        .map(difference -> "Difference in " + sync.name() + ": " + difference.text(context(mirror))))
                 .toList();
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.broker.status;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.broker.metrics.HttpReply;
 import io.kagami.broker.status.MirrorStatus.Failure;
 import io.kagami.broker.status.MirrorStatus.Label;
@@ -249,7 +250,7 @@ final class StatusHtml {
                     failure.topic(),
                     failure.partition(),
                     failure.attempts(),
-                    failure.error().cause() + (failure.notes().isEmpty() ? "" : "; " + Notice.join(failure.notes())),
+                    failure.error().cause() + (failure.notes().isEmpty() ? "" : "; " + Notice.join(failure.notes(), CommandContext.NONE.withMirror(mirror.name()).withTopic(failure.topic()))),
                     remedy.text(failure.error().values()),
                     remedy.command(mirror.name(), failure.topic()));
         }

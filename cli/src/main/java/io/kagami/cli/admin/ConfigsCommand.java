@@ -301,7 +301,7 @@ abstract class ConfigsCommand extends AdminCommand {
         result.put("ok", true);
         result.put("warnings", notes);
         if (entity == Entity.MIRRORS) {
-            SourceReport report = SourceReport.of(wire, name, connection::suggest);
+            SourceReport report = SourceReport.of(wire, name, connection.context());
             report.addTo(result, notes);
             report.print(screen, json);
         }

@@ -1,10 +1,13 @@
 package io.kagami.cli.connection;
 
+import io.kagami.cli.shell.Words;
+import java.util.ArrayList;
+import io.kagami.protocol.status.SuggestedCommand;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.config.InvalidConfig;
-import io.kagami.protocol.status.CommandText;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -80,15 +83,30 @@ public final class ConnectionOptions {
      * A command that reaches the same cluster when it is pasted, such as {@code kagami mirrors receipt prod --command-config admin.properties}. It
      * repeats only the options, because the environment variables and the connection of {@code kagami shell} apply to the next command too.
      */
+    public String suggest(SuggestedCommand command) {
+        return command.plusOptions(context().connection()).line();
+    }
+
+    /** @param arguments those after {@code kagami}, quoted as for a shell */
     public String suggest(String arguments) {
-        int separator = arguments.indexOf(" -- ");
-        int endOfOptions = separator < 0 ? arguments.length() : separator;
-        return "kagami " + arguments.substring(0, endOfOptions)
-                + (bootstrapServers == null
-                        ? ""
-                        : " --bootstrap-server " + CommandText.quoted(String.join(",", bootstrapServers)))
-                + (commandConfig == null ? "" : " --command-config " + CommandText.quoted(commandConfig.toString()))
-                + arguments.substring(endOfOptions);
+        return suggest(SuggestedCommand.of(words("kagami " + arguments)));
+    }
+
+    /** Splits and unquotes a part of a command line. */
+    public static List<String> words(String text) {
+        return Words.parse(text).all().stream().map(Words.Word::text).toList();
+    }
+
+    /** Adds these options to the commands in a notice. */
+    public CommandContext context() {
+        List<String> words = new ArrayList<>();
+        if (bootstrapServers != null) {
+            words.addAll(List.of("--bootstrap-server", String.join(",", bootstrapServers)));
+        }
+        if (commandConfig != null) {
+            words.addAll(List.of("--command-config", commandConfig.toString()));
+        }
+        return new CommandContext(null, List.of(), words);
     }
 
     /** The first address of the cluster, for a prompt. */

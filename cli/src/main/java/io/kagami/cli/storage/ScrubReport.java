@@ -1,5 +1,6 @@
 package io.kagami.cli.storage;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.Bar;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
@@ -54,7 +55,7 @@ final class ScrubReport {
                         + (node.running() ? " of " + Numbers.bytes(progress.totalBytes()) : "");
     }
 
-    List<String> lines() {
+    List<String> lines(CommandContext context) {
         Table table = new Table("NODE", "STATE", "READ", "COMPLETED", "REPAIRED", "REBUILT", "LOST", "SKIPPED");
         for (NodeScrub node : nodes.values()) {
             NodeScrub.Results last = node.lastPass();
@@ -73,8 +74,8 @@ final class ScrubReport {
             }
         }
         List<String> lines = new ArrayList<>(table.lines());
-        lines.addAll(FindingLines.section("Damage", findings(), Severity.ERROR));
-        lines.addAll(FindingLines.section("Not verified", findings(), Severity.WARNING));
+        lines.addAll(FindingLines.section("Damage", findings(), Severity.ERROR, context));
+        lines.addAll(FindingLines.section("Not verified", findings(), Severity.WARNING, context));
         if (isClean()) {
             lines.addAll(List.of("", "No unrepaired damage or unacknowledged loss is known."));
         }

@@ -117,7 +117,7 @@ public final class StorageScrubCommand implements Callable<Integer> {
         } finally {
             panel.erase();
         }
-        (json ? List.of(Json.write(report.json())) : report.lines()).forEach(screen.out()::println);
+        (json ? List.of(Json.write(report.json())) : report.lines(connection.context())).forEach(screen.out()::println);
         return report.isClean() ? Shell.DONE : Shell.FAILED;
     }
 

@@ -7,7 +7,6 @@ import io.kagami.cli.view.Table;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
-import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -18,7 +17,6 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;
-import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /** The result of a verification, as text and as JSON. */
@@ -82,21 +80,6 @@ public final class VerifyReport {
     private List<MirrorFinding> findings(Severity severity) {
         return findings.stream()
                 .filter(finding -> finding.severity() == severity)
-                .toList();
-    }
-
-    /** The findings for a person, whose command for the ledger is made by {@code suggest}. */
-    public List<MirrorFinding> findings(UnaryOperator<String> suggest) {
-        String remedy = ". Run " + suggest.apply(CommandText.of("ledger --mirror {mirror}", scope.mirror()));
-        return findings().stream()
-                .map(each -> each.notice() != null && each.notice().is(StatusCode.LOSSES_RECORDED)
-                        ? new MirrorFinding(
-                                each.severity(),
-                                each.kind(),
-                                each.topic(),
-                                each.notice().cause() + remedy,
-                                each.notice())
-                        : each)
                 .toList();
     }
 

@@ -1,5 +1,7 @@
 package io.kagami.cli.view;
 
+import java.util.stream.Stream;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;
@@ -15,7 +17,7 @@ public final class FindingLines {
     private FindingLines() {}
 
     /** A blank line, the heading and the findings of one severity; empty if there are none. */
-    public static List<String> section(String heading, List<MirrorFinding> findings, Severity severity) {
+    public static List<String> section(String heading, List<MirrorFinding> findings, Severity severity, CommandContext context) {
         List<MirrorFinding> chosen = findings.stream()
                 .filter(finding -> finding.severity() == severity)
                 .toList();
@@ -23,7 +25,7 @@ public final class FindingLines {
             return List.of();
         }
         List<String> lines = new ArrayList<>(List.of("", heading + ":"));
-        chosen.stream().limit(SHOWN_MAX).forEach(finding -> lines.add("  " + line(finding)));
+        chosen.stream().limit(SHOWN_MAX).forEach(finding -> lines.add("  " + line(finding, context)));
         if (chosen.size() > SHOWN_MAX) {
             lines.add("  and " + (chosen.size() - SHOWN_MAX) + " more; --json lists all");
         }
@@ -31,8 +33,12 @@ public final class FindingLines {
     }
 
     public static String line(MirrorFinding finding) {
+        return line(finding, CommandContext.NONE);
+    }
+
+    private static String line(MirrorFinding finding, CommandContext context) {
         return Printable.text(finding.kind() + ": " + (finding.topic() == null ? "" : "topic " + finding.topic() + ": ")
-                + finding.text());
+                + context.withTopic(finding.topic()).complete(finding.text(), Stream.ofNullable(finding.notice()).toList()));
     }
 
     public static List<Map<String, Object>> json(List<MirrorFinding> findings) {

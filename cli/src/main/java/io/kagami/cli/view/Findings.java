@@ -1,5 +1,8 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import java.util.Objects;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
@@ -15,20 +18,59 @@ public final class Findings {
     private static final int SHORTENED_LINES = 3;
     private static final String ELLIPSIS = " ...";
 
-    /** The subjects by kind and text. */
-    private final Map<String, Map<String, Set<String>>> kinds = new LinkedHashMap<>();
-
-    /** @param subject a topic or partition; null for the whole mirror */
-    public void add(String kind, String subject, String text) {
-        Set<String> subjects = kinds.computeIfAbsent(kind, key -> new LinkedHashMap<>())
-                .computeIfAbsent(text, key -> new LinkedHashSet<>());
-        if (subject != null) {
-            subjects.add(subject);
+    /** @param notice null unless the text suggests a command, which is completed once all topics are known */
+    private record Finding(String label, String text, Notice notice) {
+        static Finding of(String label, String text, Notice notice) {
+            return new Finding(label, text, notice != null && notice.hasCommand() ? notice : null);
         }
     }
 
-    public void add(String subject, Notice notice) {
-        add(notice.code(), subject, notice.text());
+    /** @param topic null if the subject is neither a topic nor a partition */
+    private record Subject(String name, String topic) {}
+
+    /** The subjects by kind and finding. */
+    private final Map<String, Map<Finding, Set<Subject>>> kinds = new LinkedHashMap<>();
+
+    private String mirror;
+
+    /** Sets the mirror of the suggested commands, which is otherwise that of the running command. */
+    public void setMirror(String name) {
+        mirror = name;
+    }
+
+    /** @param subject a topic or partition; null for the whole mirror */
+    public void add(String kind, String subject, String text) {
+        put(kind, Finding.of("", text, null), subject, null);
+    }
+
+    /** @param topic null for the whole mirror */
+    public void add(String topic, Notice notice) {
+        addAbout(topic, topic, notice);
+    }
+
+    /** @param label precedes the text */
+    public void add(String kind, String label, MirrorFinding found) {
+        put(kind, Finding.of(label, found.text(), found.notice()), found.topic(), found.topic());
+    }
+
+    /**
+     * @param subject such as a partition or a sync
+     * @param topic the one that a suggested command selects, or null
+     */
+    public void addAbout(String subject, String topic, Notice notice) {
+        put(notice.code(), Finding.of("", notice.text(), notice), subject, topic);
+    }
+
+    public void addWarning(Notice notice) {
+        put(notice.code(), Finding.of("Warning: ", notice.text(), notice), null, null);
+    }
+
+    private void put(String kind, Finding finding, String subject, String topic) {
+        Set<Subject> subjects = kinds.computeIfAbsent(kind, key -> new LinkedHashMap<>())
+                .computeIfAbsent(finding, key -> new LinkedHashSet<>());
+        if (subject != null) {
+            subjects.add(new Subject(subject, topic));
+        }
     }
 
     /** Drops the findings that the other has too, with the same subjects. */
@@ -76,7 +118,7 @@ public final class Findings {
         return lines;
     }
 
-    /** Words of the last line make room for an ellipsis. */
+    /** Words of the last line make room for an ellipsis. A command is omitted as a whole, because a part of it would do something else. */
     private static List<String> shorten(List<String> finding, int linesMax) {
         if (finding.size() <= linesMax) {
             return finding;
@@ -84,12 +126,21 @@ public final class Findings {
         List<String> lines = new ArrayList<>(finding.subList(0, linesMax));
         String last = lines.get(linesMax - 1);
         int end = last.lastIndexOf(' ', last.length() - ELLIPSIS.length());
-        lines.set(linesMax - 1, last.substring(0, Math.max(end, 1)) + ELLIPSIS);
+        String kept = last.substring(0, Math.max(end, 1));
+        if (kept.chars().filter(c -> c == '`').count() % 2 == 1) {
+            kept = kept.substring(0, Math.max(kept.lastIndexOf('`') - 1, 1));
+        }
+        lines.set(linesMax - 1, kept + ELLIPSIS);
         return lines;
     }
 
-    private static List<String> wrap(Screen screen, String text, Set<String> subjects) {
-        String names = subjects.isEmpty() ? "" : TopicNotes.names(List.copyOf(subjects)) + ": ";
-        return Answer.hanging(screen, "- ", Printable.text(names + text));
+    private List<String> wrap(Screen screen, Finding finding, Set<Subject> subjects) {
+        String names = subjects.isEmpty() ? "" : TopicNotes.names(subjects.stream().map(Subject::name).distinct().toList()) + ": ";
+        CommandContext context = screen.context().get()
+                .withTopics(subjects.stream().map(Subject::topic).filter(Objects::nonNull).toList());
+        String text = finding.notice() == null
+                ? finding.text()
+                : finding.notice().text(mirror == null ? context : context.withMirror(mirror));
+        return Answer.hanging(screen, "- ", Printable.text(names + finding.label() + text));
     }
 }

@@ -1,5 +1,6 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
@@ -24,9 +25,9 @@ public final class PlanLines {
 
     private PlanLines() {}
 
-    public static List<String> of(List<TopicResult> topics, String prefix) {
+    public static List<String> of(List<TopicResult> topics, String prefix, CommandContext context) {
         return byCode(topics).stream()
-                .flatMap(notices -> lines(notices, prefix).stream())
+                .flatMap(notices -> lines(notices, prefix, context).stream())
                 .toList();
     }
 
@@ -38,8 +39,7 @@ public final class PlanLines {
                 total(notices, byNotice).ifPresent(sum -> findings.add(sum.code(), null, "in total, " + sum.cause()));
             }
             for (Notice notice : notices) {
-                String text = notice.text();
-                byNotice.get(notice).forEach(topic -> findings.add(notice.code(), topic, text));
+                byNotice.get(notice).forEach(topic -> findings.add(topic, notice));
             }
         }
     }
@@ -64,12 +64,12 @@ public final class PlanLines {
                 .toList();
     }
 
-    private static List<String> lines(Map<Notice, List<String>> topics, String prefix) {
+    private static List<String> lines(Map<Notice, List<String>> topics, String prefix, CommandContext context) {
         List<Notice> notices = largestFirst(topics);
         // A summary of one notice would save no line.
         int shown = notices.size() == LINES_PER_CODE + 1 ? notices.size() : LINES_PER_CODE;
         List<String> lines = new ArrayList<>();
-        notices.stream().limit(shown).forEach(notice -> lines.add(prefix + line(topics.get(notice), notice.text())));
+        notices.stream().limit(shown).forEach(notice -> lines.add(prefix + line(topics.get(notice), notice.text(context.withTopics(topics.get(notice))))));
         if (notices.size() > shown) {
             List<Notice> rest = notices.subList(shown, notices.size());
             List<String> names = rest.stream()

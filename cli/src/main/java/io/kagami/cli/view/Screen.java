@@ -1,5 +1,6 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.status.CommandContext;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
@@ -19,6 +20,7 @@ import java.util.stream.IntStream;
  * @param unicode block characters may be used
  * @param colour colours may be used
  * @param keyboard null unless an operator can reply to a prompt
+ * @param context what the running command knows for the commands in notices
  */
 public record Screen(
         PrintWriter out,
@@ -27,7 +29,8 @@ public record Screen(
         Supplier<TerminalSize> size,
         boolean unicode,
         boolean colour,
-        Keyboard keyboard) {
+        Keyboard keyboard,
+        Supplier<CommandContext> context) {
     /** A screen without a keyboard. */
     public Screen(
             PrintWriter out,
@@ -36,7 +39,7 @@ public record Screen(
             Supplier<TerminalSize> size,
             boolean unicode,
             boolean colour) {
-        this(out, err, live, size, unicode, colour, null);
+        this(out, err, live, size, unicode, colour, null, () -> CommandContext.NONE);
     }
 
     /** A screen of a fixed width and the standard height. */
@@ -57,7 +60,11 @@ public record Screen(
     }
 
     public Screen with(Keyboard other) {
-        return new Screen(out, err, live, size, unicode, colour, other);
+        return new Screen(out, err, live, size, unicode, colour, other, context);
+    }
+
+    public Screen withContext(Supplier<CommandContext> other) {
+        return new Screen(out, err, live, size, unicode, colour, keyboard, other);
     }
 
     /** The screen for a dialogue, which must stay out of redirected output. */

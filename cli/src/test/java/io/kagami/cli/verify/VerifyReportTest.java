@@ -2,6 +2,8 @@ package io.kagami.cli.verify;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.view.FindingLines;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MissingRecord;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
@@ -165,10 +167,8 @@ class VerifyReportTest {
         VerifyScope scope = new VerifyScope("m", List.of(), List.of(), Set.of(), 0, Long.MAX_VALUE, 0, false);
         VerifyReport report = new VerifyReport(scope, List.of(), ledger.findings(), 0);
 
-        assertThat(report.findings(arguments -> "kagami " + arguments + " --bootstrap-server dr:9093"))
-                .filteredOn(finding -> finding.notice().is(StatusCode.LOSSES_RECORDED))
-                .singleElement()
-                .satisfies(finding ->
-                        assertThat(finding.text()).endsWith("Run kagami ledger --mirror m --bootstrap-server dr:9093"));
+        CommandContext context = new CommandContext("m", List.of(), List.of("--bootstrap-server", "dr:9093"));
+        assertThat(FindingLines.section("Notes", report.findings(), Severity.WARNING, context))
+                .anyMatch(line -> line.endsWith("Run `kagami ledger --mirror m --bootstrap-server dr:9093`"));
     }
 }

@@ -2,7 +2,18 @@ package io.kagami.it.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.it.docs.Suggestion.Form;
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.shell.Words;
+import io.kagami.cli.Shell;
+import java.io.Writer;
+import java.io.PrintWriter;
+import java.util.regex.Pattern;
+import java.util.Map;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.it.support.Checkout;
 import io.kagami.protocol.status.Remedy;
 import java.nio.file.Path;
@@ -19,6 +30,8 @@ import picocli.CommandLine;
 /** Every {@code kagami} command that the product or its manual suggests exists and parses. */
 class SuggestedCommandsTest {
     private static final SuggestionParser PARSER = new SuggestionParser();
+    private static final Pattern BACKTICKS = Pattern.compile("`([^`]*)`");
+    private static final String SERVER = "127.0.0.1:1";
 
     private static List<String> problems(List<Suggestion> suggestions) {
         return suggestions.stream()
@@ -67,12 +80,40 @@ class SuggestedCommandsTest {
 
     @ParameterizedTest
     @CsvSource({"prod, orders", "-prod, pay.eu", "prod, all", "prod, -orders"})
-    void theCommandOfEachRemedyParses(String mirror, String topic) {
-        List<Suggestion> commands = Stream.of(Remedy.values())
-                .flatMap(remedy -> Suggestion.inShell(Form.LINE, remedy.command(mirror, topic)).stream())
+    void theCompletedCommandsOfTheNoticesReachTheirCluster(String mirror, String topic) {
+        CommandContext context = new CommandContext(mirror, List.of(topic, "b"), List.of("--bootstrap-server", SERVER));
+        Map<String, String> values = Map.of("mirror", mirror, "topic", topic, "operation", "5f1c", Notice.NODE, "2");
+        List<String> commands = Stream.concat(
+                        Stream.of(StatusCode.values())
+                                .flatMap(code -> BACKTICKS.matcher(new Notice(code.name(), values).text(context)).results())
+                                .map(command -> command.group(1)),
+                        Stream.of(Remedy.values()).map(remedy -> remedy.command(context)))
+                .filter(command -> !command.isEmpty())
+                .distinct()
                 .toList();
-        assertThat(commands).hasSizeGreaterThan(15);
-        assertThat(problems(commands)).isEmpty();
+
+        assertThat(commands).hasSizeGreaterThan(20).allSatisfy(command -> assertThat(serversOf(command))
+                .as(command)
+                .containsOnly(SERVER));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"mirrors resume prod", "mirrors resume --topics a", "mirrors wait prod", "configs alter"})
+    void anIncompleteCommandReachesNoCluster(String arguments) {
+        assertThat(serversOf("kagami " + arguments + " --bootstrap-server " + SERVER)).isEmpty();
+    }
+
+    /** Runs a command until it asks for a client, because the commands check their required options after parsing. */
+    private static List<String> serversOf(String command) {
+        List<String> servers = new ArrayList<>();
+        Clusters recorder = options -> {
+            servers.addAll(options.bootstrapServers());
+            throw new Refused("There is no cluster.");
+        };
+        PrintWriter nowhere = new PrintWriter(Writer.nullWriter());
+        String[] arguments = Words.parse(command).arguments(null).toArray(String[]::new);
+        Shell.commandLine(Screen.plain(nowhere, nowhere), recorder, arguments).execute(arguments);
+        return servers;
     }
 
     /** The launcher sends these commands to the broker module, and the model only describes them. */

@@ -1,5 +1,8 @@
 package io.kagami.mirror.leader;
 
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionState;
@@ -26,7 +29,7 @@ final class StateChangeLog {
     private record Transition(Phase from, Phase to, String code, boolean stored) {}
 
     /** @param error that of the first partition, or null */
-    private record Batch(int index, String error, List<MirrorPartition> partitions) {}
+    private record Batch(int index, Notice error, List<MirrorPartition> partitions) {}
 
     private final MirrorContext mirror;
     private final Map<Transition, Batch> batches = new LinkedHashMap<>();
@@ -44,14 +47,14 @@ final class StateChangeLog {
                 id,
                 new Transition(
                         from, to.phase(), to.error() == null ? null : to.error().code(), true),
-                to.errorMessage());
+                to.error());
     }
 
     void notStored(MirrorPartition id, Phase from, Phase to, String reason) {
-        add(id, new Transition(from, to, null, false), reason);
+        add(id, new Transition(from, to, null, false), StatusCode.UNCLASSIFIED.of(reason));
     }
 
-    private void add(MirrorPartition id, Transition transition, String error) {
+    private void add(MirrorPartition id, Transition transition, Notice error) {
         Batch open = batches.get(transition);
         if (open != null && open.index() <= latest.getOrDefault(id, -1)) {
             flush(); // A partition's lines must keep the order of its transitions.
@@ -84,12 +87,14 @@ final class StateChangeLog {
             line = line.addKeyValue("topic", only.topic()).addKeyValue("partition", only.partition());
         }
         if (transition.code() != null) {
-            line = line.addKeyValue("code", transition.code()).addKeyValue("error", batch.error());
+            CommandContext context = CommandContext.NONE.withMirror(mirror.name())
+                    .withTopics(batch.partitions().stream().map(MirrorPartition::topic).toList());
+            line = line.addKeyValue("code", transition.code()).addKeyValue("error", batch.error().text(context));
         }
         if (transition.stored()) {
             line.log("Mirror partitions changed their state");
         } else {
-            line.addKeyValue("reason", batch.error()).log("Failed to store partition states; retrying");
+            line.addKeyValue("reason", batch.error().text()).log("Failed to store partition states; retrying");
         }
     }
 }

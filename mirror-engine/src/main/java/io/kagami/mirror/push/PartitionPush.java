@@ -2,6 +2,7 @@ package io.kagami.mirror.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.push.Push;
@@ -244,7 +245,7 @@ final class PartitionPush {
         return line.addKeyValue("mirror", id.mirror())
                 .addKeyValue("topic", id.topic())
                 .addKeyValue("partition", id.partition())
-                .addKeyValue("reason", reason.text());
+                .addKeyValue("reason", reason.text(CommandContext.NONE.withMirror(id.mirror()).withTopic(id.topic())));
     }
 
     void onConfirmed(Write write) {

@@ -1,41 +1,95 @@
 package io.kagami.protocol.status;
 
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
-/** Writes commands that an operator can paste into a shell: each value stays one argument, and {@code {topic}} selects only that topic. */
+/**
+ * Fills in the template of a command, word by word. {@code {name}} is a value of the notice. {@code NAME} and {@code TOPICS} are the mirror and the
+ * topics of the {@link CommandContext}, and {@code ...} is what only the operator knows.
+ */
 public final class CommandText {
     private static final Pattern UNQUOTED = Pattern.compile("[\\w.:/,-]+");
     private static final Pattern PLAIN_TOPIC = Pattern.compile("(?!(?i:all)$)\\w[\\w-]*");
-    private static final Pattern MIRROR_OPTION = Pattern.compile("(--mirror|--entity-name) \\{mirror}");
-    private static final String MIRROR_ARGUMENT = " {mirror}";
+    private static final Pattern SLOT = Pattern.compile("\\{\\w+}|NAME|TOPICS|\\.\\.\\.");
 
     private CommandText() {}
 
     /** @param template a command with the slot {@code {mirror}} */
     public static String of(String template, String mirror) {
-        return fill(template, Map.of("mirror", mirror));
+        return of(template, CommandContext.NONE.withMirror(mirror));
     }
 
-    /** @param template a command with the slots {@code {mirror}} and {@code {topic}} */
-    public static String of(String template, String mirror, String topic) {
-        return fill(template, Map.of("mirror", mirror, "topic", topic));
+    /** @param context must complete the template */
+    public static String of(String template, CommandContext context) {
+        return fill(template, Map.of(), context).orElseThrow().line();
     }
 
-    static String fill(String template, Map<String, String> values) {
-        Map<String, String> arguments = new HashMap<>(values);
-        arguments.replaceAll((name, value) -> quoted(name.equals("topic") ? onlyMatching(value) : value));
-        boolean hyphen = values.getOrDefault("mirror", "").startsWith("-");
-        return Template.fillSlots(hyphen ? withHyphenatedMirror(template) : template, arguments);
+    /** Empty if a value is unknown. */
+    static Optional<SuggestedCommand> fill(String template, Map<String, String> values, CommandContext context) {
+        Map<String, String> known = new HashMap<>(values);
+        known.putIfAbsent("mirror", context.mirror());
+        List<String> name = new ArrayList<>();
+        List<String> operands = new ArrayList<>();
+        List<String> options = new ArrayList<>();
+        for (String word : words(template, known)) {
+            boolean slot = isSlot(word);
+            String value = slot ? value(word, known, context) : word;
+            if (value == null) {
+                return Optional.empty();
+            } else if (options.isEmpty() && !word.startsWith("-")) {
+                (slot ? operands : name).add(value);
+            } else if (slot && value.startsWith("-")) {
+                options.add(options.remove(options.size() - 1) + "=" + value);
+            } else {
+                options.add(value);
+            }
+        }
+        return Optional.of(new SuggestedCommand(name, operands, options).plusOptions(context.connection()));
     }
 
-    /** Keeps a mirror name with a leading hyphen from being read as an option. */
-    private static String withHyphenatedMirror(String template) {
-        String attached = MIRROR_OPTION.matcher(template).replaceAll("$1={mirror}");
-        return attached.contains(MIRROR_ARGUMENT)
-                ? attached.replace(MIRROR_ARGUMENT, "") + " --" + MIRROR_ARGUMENT
-                : attached;
+    /** Names a command that cannot be completed, as in "the mirrors recover command with --recopy". */
+    static String mention(String template) {
+        List<String> words = words(template, Map.of());
+        String name = words.stream()
+                .skip(1)
+                .takeWhile(word -> !isSlot(word) && !word.startsWith("-"))
+                .collect(Collectors.joining(" "));
+        String switches = IntStream.range(0, words.size())
+                .filter(i -> words.get(i).startsWith("-")
+                        && (i + 1 == words.size() || words.get(i + 1).startsWith("-")))
+                .mapToObj(words::get)
+                .collect(Collectors.joining(" "));
+        return "the " + name + " command" + (switches.isEmpty() ? "" : " with " + switches);
+    }
+
+    private static List<String> words(String template, Map<String, String> values) {
+        return List.of(Template.resolveOptionalParts(template, values).split(" "));
+    }
+
+    private static boolean isSlot(String word) {
+        return SLOT.matcher(word).matches();
+    }
+
+    /** Null if it is unknown. */
+    private static String value(String slot, Map<String, String> values, CommandContext context) {
+        return switch (slot) {
+            case "..." -> null;
+            case "NAME" -> context.mirror();
+            case "TOPICS" ->
+                context.topics().isEmpty()
+                        ? null
+                        : context.topics().stream()
+                                .map(CommandText::onlyMatching)
+                                .collect(Collectors.joining(","));
+            case "{topic}" -> values.containsKey("topic") ? onlyMatching(values.get("topic")) : null;
+            default -> values.get(slot.substring(1, slot.length() - 1));
+        };
     }
 
     /** {@code --topics} takes patterns and the keyword {@code all}. */

@@ -35,13 +35,21 @@ public record MirrorHealth(
         return isConnected() && notes.isEmpty() && held.isEmpty();
     }
 
+    public boolean hasCommand() {
+        return Stream.of(List.of(source), notes, held).flatMap(List::stream).anyMatch(Notice::hasCommand);
+    }
+
     /** The sentences on everything but the connection. */
-    public Stream<String> remarks() {
-        return Stream.concat(notes.stream().map(Notice::text), held.stream().map(SyncNotes::differs));
+    public Stream<String> remarks(CommandContext context) {
+        return Stream.concat(notes.stream().map(note -> note.text(context)), held.stream().map(change -> SyncNotes.differs(change, context)));
     }
 
     /** The field {@code sourceStatus}. Earlier releases of the CLI parse its beginning. */
     public String text() {
-        return Stream.concat(Stream.of(source.text()), remarks()).collect(Collectors.joining("; "));
+        return text(CommandContext.NONE);
+    }
+
+    public String text(CommandContext context) {
+        return Stream.concat(Stream.of(source.text(context)), remarks(context)).collect(Collectors.joining("; "));
     }
 }

@@ -62,10 +62,14 @@ public record Notice(String code, Map<String, String> values) {
 
     /** The sentence for the cause. An unknown code is shown with its values. */
     public String cause() {
+        return cause(CommandContext.NONE);
+    }
+
+    private String cause(CommandContext context) {
         return StatusCode.named(code)
                 .map(known ->
                         "<node {node}: ><{subjects}: >" + known.template() + "< (gave up after {attempts} attempts)>")
-                .map(template -> Template.fill(template, values))
+                .map(template -> Template.fill(template, values, context))
                 .orElseGet(() -> code + " " + values);
     }
 
@@ -75,14 +79,29 @@ public record Notice(String code, Map<String, String> values) {
 
     /** The cause, followed by the remedy if there is one. */
     public String text() {
-        return cause()
-                + remedy().map(remedy -> remedy.text(values))
+        return text(CommandContext.NONE);
+    }
+
+    /** The text, with the commands that the context completes. */
+    public String text(CommandContext context) {
+        return cause(context)
+                + remedy().map(remedy -> remedy.text(values, context))
                         .filter(text -> !text.isEmpty())
                         .map(text -> ". " + text)
                         .orElse("");
     }
 
+    /** Whether the cause or the remedy suggests a command. */
+    public boolean hasCommand() {
+        return StatusCode.named(code).map(StatusCode::template).filter(Template::hasCommand).isPresent()
+                || remedy().map(Remedy::template).filter(Template::hasCommand).isPresent();
+    }
+
     public static String join(Collection<Notice> notices) {
-        return notices.stream().map(Notice::text).collect(Collectors.joining("; "));
+        return join(notices, CommandContext.NONE);
+    }
+
+    public static String join(Collection<Notice> notices, CommandContext context) {
+        return notices.stream().map(notice -> notice.text(context)).collect(Collectors.joining("; "));
     }
 }

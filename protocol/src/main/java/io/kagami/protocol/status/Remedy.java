@@ -1,56 +1,57 @@
 package io.kagami.protocol.status;
 
+import java.util.Optional;
 import java.util.Map;
 
 /** The catalogue of remedies. Their names are published, and their sentences take the values of the {@link Notice}. */
 public enum Remedy {
     /** For a failure without a remedy of its own, which includes one without a known code. It removes no record. */
-    RECOVER("Fix the cause, then use kagami mirrors recover", "recover {mirror} --topics {topic}"),
+    RECOVER("Fix the cause, then run `kagami mirrors recover NAME --topics TOPICS`", "recover NAME --topics TOPICS"),
     FOLLOW_SOURCE(
-            "Use kagami mirrors recover with --truncate-local to truncate them, which saves them to salvage files with salvage=true, or fail over to keep them",
-            "recover {mirror} --topics {topic} --truncate-local"),
+            "Run `kagami mirrors recover NAME --topics TOPICS --truncate-local` to truncate them, which saves them to salvage files with salvage=true, or fail over to keep them",
+            "recover NAME --topics TOPICS --truncate-local"),
     REWIND_LOG(
-            "Use kagami mirrors recover with --truncate-local to copy those offsets again",
-            "recover {mirror} --topics {topic} --truncate-local"),
-    TRUNCATE_LOCAL("Use --truncate-local to truncate them", "recover {mirror} --topics {topic} --truncate-local"),
+            "Run `kagami mirrors recover NAME --topics TOPICS --truncate-local` to copy those offsets again",
+            "recover NAME --topics TOPICS --truncate-local"),
+    TRUNCATE_LOCAL("Use --truncate-local to truncate them", "recover NAME --topics TOPICS --truncate-local"),
     FROM_SCRATCH(
             "Use --from-scratch to truncate them and mirror the partition again; in a failback, check cluster.id first",
-            "recover {mirror} --topics {topic} --from-scratch"),
+            "recover NAME --topics TOPICS --from-scratch"),
     STOP_TOPIC(
-            "Use kagami mirrors failover to make it a regular, writable topic", "failover {mirror} --topics {topic}"),
+            "Run `kagami mirrors failover NAME --topics TOPICS` to make it a regular, writable topic", "failover NAME --topics TOPICS"),
     REPLACE_TOPIC(
             "The destination keeps its records; to mirror the new topic, stop and delete the destination topic, then start it again",
-            "failover {mirror} --topics {topic}"),
+            "failover NAME --topics TOPICS"),
     CORRECT_ADDRESS(
-            "Correct DNS or bootstrap.servers and use kagami mirrors recover, or create a new mirror for a new cluster",
-            "recover {mirror} --topics {topic}"),
+            "Correct DNS or bootstrap.servers and run `kagami mirrors recover NAME --topics all`, or create a new mirror for a new cluster",
+            "recover NAME --topics TOPICS"),
     COMPARE_AGAIN(
-            "Use kagami mirrors recover to compare the logs by their current epochs",
-            "recover {mirror} --topics {topic}"),
-    ACCEPT_EPOCH("Use kagami mirrors recover to accept it", "recover {mirror} --topics {topic}"),
-    STOP_REVERSE_MIRROR("Stop the topic in that mirror first", "recover {mirror} --topics {topic}"),
-    BREAK_LOOP("Stop one of these mirrors first", "recover {mirror} --topics {topic}"),
-    ALLOW_READ("Add a READ ACL for the mirror's principal", "recover {mirror} --topics {topic}"),
+            "Run `kagami mirrors recover NAME --topics TOPICS` to compare the logs by their current epochs",
+            "recover NAME --topics TOPICS"),
+    ACCEPT_EPOCH("Run `kagami mirrors recover NAME --topics TOPICS` to accept it", "recover NAME --topics TOPICS"),
+    STOP_REVERSE_MIRROR("Stop the topic in that mirror first", "recover NAME --topics TOPICS"),
+    BREAK_LOOP("Stop one of these mirrors first", "recover NAME --topics TOPICS"),
+    ALLOW_READ("Add a READ ACL for the mirror's principal", "recover NAME --topics TOPICS"),
     /** The advice depends on the connection fault, and is absent if the reason includes it. */
     CHECK_SOURCE("<{advice}>"),
-    CHECK_LOG("See the server log", "recover {mirror} --topics {topic}"),
+    CHECK_LOG("See the server log", "recover NAME --topics TOPICS"),
     CHECK_SOURCE_LOG(
-            "See the source broker's log; the fetch is retried until it succeeds", "recover {mirror} --topics {topic}"),
+            "See the source broker's log; the fetch is retried until it succeeds", "recover NAME --topics TOPICS"),
     QUARANTINE(
             "Move the source's leader to a healthy replica, or set bad.batch.policy=quarantine to save the batch to a file and skip it",
-            "recover {mirror} --topics {topic}"),
-    RAISE_FETCH_LIMIT("Raise mirror.fetch.hard.max.bytes and restart the broker", "recover {mirror} --topics {topic}"),
-    ACCEPT_GAP("To continue at the source's log start offset, run `kagami configs --alter --entity-type cluster-mirrors"
+            "recover NAME --topics TOPICS"),
+    RAISE_FETCH_LIMIT("Raise mirror.fetch.hard.max.bytes and restart the broker", "recover NAME --topics TOPICS"),
+    ACCEPT_GAP("To continue at the source's log start offset, run `kagami configs alter --entity-type cluster-mirrors"
             + " --entity-name {mirror} --add-config retention.gap.policy=continue` and then recover the topic"),
     DELETE_KEPT_RECORDS(
             "To delete them and continue at the source's log start offset, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`"),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
     REPLACE_MIRROR("Delete the mirror and create it with the address of the source"),
-    DESCRIBE_FAILED("See kagami mirrors describe with --failed, or with --json during a retry"),
+    DESCRIBE_FAILED("Run `kagami mirrors describe NAME --failed`; during a retry, use --json instead"),
     CHECK_DISK("Check whether its disk is full or hangs"),
     CHECK_ISR("Check the ISR and min.insync.replicas"),
     CHECK_READINESS("/health/ready names the nodes or disks that it waits for"),
-    RECOPY("Use kagami mirrors recover with --recopy to copy it again"),
+    RECOPY("Run `kagami mirrors recover NAME --topics TOPICS --recopy` to copy it again"),
     EXCLUDE_TOPICS("To exclude such topics, set topics.exclude={patterns}"),
     ALLOW_DESCRIBE_CONFIGS("Add an ACL that allows the mirror's principal DESCRIBE_CONFIGS on the topic"),
     ALLOW_DESCRIBE_CLUSTER("Allow the mirror's principal DESCRIBE on the source cluster, or set acls.exclude=*"),
@@ -58,29 +59,29 @@ public enum Remedy {
             "If it has groups, allow the mirror's principal DESCRIBE on them, or their offsets are not synced"),
     ALLOW_GROUP_CONFIGS(
             "Allow the mirror's principal DESCRIBE_CONFIGS on these groups, or set their configs on the destination"),
-    SET_CONFIGS("Set the intended values with kagami configs"),
+    SET_CONFIGS("Set the intended values with `kagami configs alter ...`"),
     SET_AUTHORIZER("Set authorizer.class.name"),
     INCLUDE_ACLS("Select them with acls.include and acls.exclude"),
     EXCLUDE_ACLS("Leave them out with acls.exclude"),
     CHECK_SOURCE_DEFAULT("Check that the source also sets allow.everyone.if.no.acl.found"),
     CHECK_SUPER_USERS("Check that they are also the source's"),
-    UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with kagami acls"),
-    CREATE_CREDENTIALS("Create them with kagami users create"),
+    UNLOCK_TOPICS("Repair the sync, or delete each topic's DENY for User:* with `kagami acls remove ...`"),
+    CREATE_CREDENTIALS("Create them with `kagami users create ...`"),
     AWAIT_REPAIR(
             "The repair is automatic. If it waits for a node, start it, reassign the partition without it, or repeat a blocked failover with --force."
                     + " If it waits for the source, start that or fail over"),
-    ACKNOWLEDGE_LOSS("Review the loss with kagami ledger, and then add --acknowledge"),
-    FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run kagami storage scrub"),
-    RUN_SCRUB("Run kagami storage scrub --status. If the pass is too slow, raise log.scrub.io.max.bytes.per.second"),
+    ACKNOWLEDGE_LOSS("Review the loss with `kagami ledger`, and then add --acknowledge"),
+    FIX_DISK_AND_SCRUB("Check the node's disk and its log, and then run `kagami storage scrub`"),
+    RUN_SCRUB("Run `kagami storage scrub --status`. If the pass is too slow, raise log.scrub.io.max.bytes.per.second"),
     SCRUB_AGAIN("When the node responds, run `kagami storage scrub< --nodes {node}>`"),
     UPGRADE_NODE("Upgrade the node"),
     READ_LEDGER("Run `kagami ledger< --mirror {mirror}>`"),
     MOVE_PRODUCERS("Move the remaining producers to the destination, and copy their records from the source"),
     RESTORE_OR_EXCLUDE(
-            "After a drill, run kagami mirrors restore on these topics; if they were migrated, move their remaining producers and add them to topics.exclude"),
+            "After a drill, run `kagami mirrors restore NAME --topics TOPICS`; if the topics were migrated, move their remaining producers and add them to topics.exclude"),
     CHOOSE_WRITER(
             "Restore it on the source after a drill, or start it by name on the destination if its applications have moved"),
-    CHECK_UPSTREAM("Run kagami mirrors check on each upstream mirror, and drain a chain from its origin onwards"),
+    CHECK_UPSTREAM("Run `kagami mirrors check ...` on each upstream mirror, and drain a chain from its origin onwards"),
     USE_CLASSIC_PROTOCOL(
             "Start these applications on the destination with group.protocol=classic, which resumes from the synced offsets"),
     USE_CONSUMER_GROUP(
@@ -89,17 +90,17 @@ public enum Remedy {
     RESTORE_REPLICAS("{steps}"),
     FREE_DISKS("Free the full disks"),
     ADD_REPLICAS("Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics"),
-    RESUME("Use kagami mirrors resume"),
+    RESUME("Run `kagami mirrors resume NAME --topics TOPICS`"),
     FORCE("Use --force to fail over anyway"),
     REPEAT("Repeat the command if it should still apply"),
     DRAIN_AGAIN(
             "Stop the producers that connect to the source or fix the cause, then drain again, if necessary with a longer --timeout"),
-    RESUME_OR_STOP("Resume it first, or use kagami mirrors failover, which does not wait"),
-    RECOVER_OR_STOP("Recover it first, or use kagami mirrors failover, which does not wait"),
+    RESUME_OR_STOP("Resume it first, or run `kagami mirrors failover NAME --topics TOPICS`, which does not wait"),
+    RECOVER_OR_STOP("Recover it first, or run `kagami mirrors failover NAME --topics TOPICS`, which does not wait"),
     RECOPY_TOPIC("To copy it again, run `kagami mirrors recover {mirror} --topics {topic} --recopy`"),
     RECOPY_OR_ACKNOWLEDGE(
-            "Review `kagami ledger --mirror {mirror} --topics {topic}`, then accept the entries with --acknowledge, or use kagami mirrors recover with --recopy"),
-    RESTORE_INSTEAD("To reset them, use kagami mirrors restore on the stopped topic instead of a start"),
+            "Review `kagami ledger --mirror {mirror} --topics {topic}`, then accept the entries with --acknowledge, or run `kagami mirrors recover {mirror} --topics {topic} --recopy`"),
+    RESTORE_INSTEAD("To reset them, run `kagami mirrors restore NAME --topics TOPICS` instead of a start, while the topic is stopped"),
     STOP_CONSUMERS("Stop them and wait for their session timeout, add them to groups.exclude, or use --force"),
     AWAIT_RESTORE(
             "It continues while the topic is mirrored: repeat the restore to wait for it, or fail over with --force"),
@@ -107,7 +108,7 @@ public enum Remedy {
     RESTORE_PUSH_LEADER(
             "If the leader has changed, move the leadership back and recover the topic. Otherwise push it with --recreate"),
     GRANT_WRITE("Add that ACL on the source"),
-    REPAIR_OR_STOP("Fix the cause, or use kagami mirrors failover if the source is lost"),
+    REPAIR_OR_STOP("Fix the cause, or run `kagami mirrors failover NAME --topics TOPICS` if the source is lost"),
     AWAIT_VOTER(
             "A running controller becomes a voter by itself; stop no other voter until then."
                     + " If this persists, check that the node runs with the controller role, and that all voters run this release"),
@@ -125,7 +126,7 @@ public enum Remedy {
     FEWER_IDS("Delete unused groups and add them to groups.exclude, or lower transactional.id.expiration.ms"),
     RAISE_FILES("Raise ulimit -n"),
     RAISE_CONNECTIONS("Raise max.connections"),
-    FORWARD_LATER_TOPICS("Use kagami mirrors forward for those that moved applications write to"),
+    FORWARD_LATER_TOPICS("Run `kagami mirrors forward ...` for those that moved applications write to"),
     MOVE_BACK("Restart them with the source as bootstrap.servers"),
     MOVE_AT_DRAIN(
             "Keep transactional producers on the source, stop them for the drain, and then start them on this cluster"),
@@ -133,24 +134,25 @@ public enum Remedy {
             "Restart them with this cluster as bootstrap.servers. A drain waits for 30 s after their last write"),
     MOVE_APPLICATIONS("Restart them with this cluster as bootstrap.servers"),
     END_FORWARDING(
-            "Move its producers back to the source, then use kagami mirrors forward with --off",
-            "forward {mirror} --topics {topic} --off"),
+            "Move its producers back to the source, then run `kagami mirrors forward NAME --topics TOPICS --off`",
+            "forward NAME --topics TOPICS --off"),
     RECREATE_TARGET(
-            "Stop the writers on the target, then use kagami mirrors push with --recreate, which salvages the target's own records and copies the topic again",
-            "push {mirror} --topics {topic} --recreate"),
-    EXPORT("Copy the topic with kagami storage export, and push from there"),
-    ALLOW_ON_TARGET("Add these ACLs on the target", "recover {mirror} --topics {topic}"),
+            "Stop the writers on the target, then run `kagami mirrors push NAME --topics TOPICS --recreate`, which salvages the target's own records and copies the topic again",
+            "push NAME --topics TOPICS --recreate"),
+    EXPORT("Copy the topic with `kagami storage export ...`, and push from there"),
+    ALLOW_ON_TARGET("Add these ACLs on the target", "recover NAME --topics TOPICS"),
     STOP_WRITERS("Stop them, and let their transactions end"),
     DELETE_OLDER("If they must not return, delete them on the target with kafka-delete-records.sh"),
-    PUSH_AGAIN("Use kagami mirrors recover to push those offsets again", "recover {mirror} --topics {topic}"),
-    DESCRIBE_PUSHES("See kagami mirrors describe for the pushed topics"),
-    END_PUSH("Hand it over, or end the push with kagami mirrors push and --off"),
+    PUSH_AGAIN("Run `kagami mirrors recover NAME --topics TOPICS` to push those offsets again", "recover NAME --topics TOPICS"),
+    DESCRIBE_PUSHES("Run `kagami mirrors describe NAME` to list the pushed topics"),
+    END_PUSH("Hand it over, or run `kagami mirrors push {mirror} --topics TOPICS --off` to end the push"),
     HAND_OVER_AGAIN("Fix the cause, then repeat the handover, if necessary with a longer --timeout"),
     TAKE_BACK(
-            "Use kagami mirrors failover with --force, which restores them here. Then push the topic again, or use kagami mirrors restore to accept the loss",
-            "failover {mirror} --topics {topic} --force"),
+            "Run `kagami mirrors failover NAME --topics TOPICS --force`, which restores them here. Then push the topic again, or run `kagami mirrors restore NAME --topics TOPICS` to accept the loss",
+            "failover NAME --topics TOPICS --force"),
+    CANCEL_HANDOVER("Wait for it, or run `kagami mirrors pause NAME --topics TOPICS` to cancel it. If the target is lost and the operation has ended, `kagami mirrors push NAME --topics TOPICS --off --force` ends the push"),
     AWAIT_HANDOVER(
-            "Repeat the handover with the names of its topics to wait for it. If the target is lost, kagami mirrors push with --off --force makes the topic writable again"),
+            "Repeat the handover with the names of its topics to wait for it. If the target is lost, `kagami mirrors push NAME --topics TOPICS --off --force` makes the topic writable again"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");
 
     private final String template;
@@ -170,11 +172,23 @@ public enum Remedy {
     }
 
     public String text(Map<String, String> values) {
-        return Template.fill(template, values);
+        return text(values, CommandContext.NONE);
+    }
+
+    String text(Map<String, String> values, CommandContext context) {
+        return Template.fill(template, values, context);
     }
 
     /** The command for a topic with a failed partition; empty if there is none. */
     public String command(String mirror, String topic) {
-        return subcommand == null ? "" : CommandText.of("kagami mirrors " + subcommand, mirror, topic);
+        return command(CommandContext.NONE.withMirror(mirror).withTopic(topic));
+    }
+
+    /** The command for the topics of the context; empty if there is none, or if the context cannot complete it. */
+    public String command(CommandContext context) {
+        return Optional.ofNullable(subcommand)
+                .flatMap(words -> CommandText.fill("kagami mirrors " + words, Map.of(), context))
+                .map(SuggestedCommand::line)
+                .orElse("");
     }
 }

@@ -499,7 +499,7 @@ public enum StatusCode {
     PUSH_OF_READ_ONLY("the topic is read-only on this cluster; drain it or fail it over first"),
     TOPIC_PUSHED("the topic is pushed by mirror {mirror}", Remedy.END_PUSH),
     NOT_PUSHED("the topic is not pushed by this mirror", Remedy.DESCRIBE_PUSHES),
-    PUSH_STARTING("operation {operation} is changing the topic's push; wait for it with kagami mirrors wait"),
+    PUSH_STARTING("operation {operation} is changing the topic's push; wait for it with `kagami mirrors wait NAME {operation}`"),
     PUSH_UNSUPPORTED("a push needs Apache Kafka 2.8 or later, and message format 2: {reason}"),
     PUSH_DENIED("the target denies the mirror's principal {operations} on {resource}", Remedy.ALLOW_ON_TARGET),
     PUSH_ACTIVE_WRITERS(
@@ -600,7 +600,7 @@ public enum StatusCode {
     HANDOVER_RETRYING("a step is repeated: {reason}"),
     HANDOVER_RESTORING_CONFIGS("the target's configs are being restored"),
     HANDOVER_REOPENING("the topics cannot be made writable yet: {reason}"),
-    HANDOVER_RUNNING("a handover of the topic is running; wait for it, or cancel it with kagami mirrors pause"),
+    HANDOVER_RUNNING("a handover of the topic is running", Remedy.CANCEL_HANDOVER),
     NOT_HANDED_OVER(
             "the topic was not handed over within {seconds} s, and is writable on this cluster",
             Remedy.HAND_OVER_AGAIN),

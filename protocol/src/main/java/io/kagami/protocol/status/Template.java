@@ -21,17 +21,36 @@ final class Template {
                 .toList();
     }
 
-    static String fill(String template, Map<String, String> values) {
+    static boolean hasCommand(String template) {
+        return template.indexOf('`') >= 0;
+    }
+
+    /** A complete command keeps its backticks, so that it is not wrapped. Any other is only mentioned. */
+    static String fill(String template, Map<String, String> values, CommandContext context) {
         StringBuilder text = new StringBuilder();
         String[] parts = template.split("`", -1);
         for (int i = 0; i < parts.length; i++) {
-            text.append(i % 2 == 0 ? fillSlots(parts[i], values) : CommandText.fill(parts[i], values));
+            String part = parts[i];
+            text.append(i % 2 == 0 ? fillSlots(part, values) : CommandText.fill(part, values, context)
+                    .map(command -> "`" + command.line() + "`")
+                    .orElseGet(() -> CommandText.mention(part)));
         }
         return text.toString();
     }
 
+    /** Keeps the optional parts whose values are present, and fills in nothing. */
+    static String resolveOptionalParts(String template, Map<String, String> values) {
+        return SLOT.matcher(template).replaceAll(slot -> {
+            String part = slot.group();
+            if (slot.group(1) != null) {
+                return part;
+            }
+            return values.get(slot.group(3)) == null ? "" : part.substring(1, part.length() - 1);
+        });
+    }
+
     /** Takes one pass, so a value is never read as a template. */
-    static String fillSlots(String template, Map<String, String> values) {
+    private static String fillSlots(String template, Map<String, String> values) {
         return SLOT.matcher(template).replaceAll(slot -> {
             if (slot.group(1) != null) {
                 return Matcher.quoteReplacement(values.getOrDefault(slot.group(1), "?"));

@@ -2,6 +2,7 @@ package io.kagami.protocol.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.stream.IntStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,7 +24,7 @@ class NoticeTest {
     void aValueIsNeverReadAsATemplate() {
         String value = "{b} <{b}> $1 \\";
 
-        assertThat(Template.fill("{a}|<({a})>|< {absent}>|{absent}", Map.of("a", value, "b", "B")))
+        assertThat(Template.fill("{a}|<({a})>|< {absent}>|{absent}", Map.of("a", value, "b", "B"), CommandContext.NONE))
                 .isEqualTo(value + "|(" + value + ")||?");
     }
 
@@ -78,26 +79,44 @@ class NoticeTest {
 
     @Test
     void aCommandInASentenceIsEscapedAndTheSentenceIsNot() {
-        assertThat(Template.fill("{topic}: run `x --topics {topic}`", Map.of("topic", "all")))
-                .isEqualTo("all: run x --topics '(all)'");
+        assertThat(Template.fill("{topic}: run `x --topics {topic}`", Map.of("topic", "all"), CommandContext.NONE))
+                .isEqualTo("all: run `x --topics '(all)'`");
         assertThat(StatusCode.ALREADY_MIRRORED.of("m", "-a.b").text())
-                .endsWith("kagami mirrors recover m --topics '(-a\\.b)' --recopy");
+                .endsWith("`kagami mirrors recover m --topics '(-a\\.b)' --recopy`");
+    }
+
+    @Test
+    void aCommandIsEitherCompleteOrOnlyMentioned() {
+        Notice gap = StatusCode.COMPACTION_GAP.of();
+        CommandContext mirror = new CommandContext("m", List.of(), List.of("--command-config", "my file"));
+        List<String> many = IntStream.range(0, 11).mapToObj(i -> "t" + i).toList();
+
+        assertThat(gap.text(mirror.withTopics(List.of("a", "all", "a"))))
+                .contains("`kagami mirrors recover m --topics 'a,(all)' --recopy --command-config 'my file'`");
+        assertThat(List.of(gap.text(), gap.text(mirror), gap.text(mirror.withTopics(many))))
+                .allMatch(text -> text.endsWith("Run the mirrors recover command with --recopy to copy it again"));
+    }
+
+    @Test
+    void theMirrorThatANoticeNamesPrecedesThatOfTheContext() {
+        assertThat(StatusCode.TOPIC_PUSHED.of("other").text(CommandContext.NONE.withMirror("m").withTopic("t")))
+                .contains("`kagami mirrors push other --topics t --off`");
     }
 
     @Test
     void aMirrorNameIsOneArgumentAndNeverAnOption() {
         assertThat(Remedy.RECOVER.command("--recopy", "t")).isEqualTo("kagami mirrors recover --topics t -- --recopy");
-        assertThat(Remedy.READ_LEDGER.text(Map.of("mirror", "-m"))).isEqualTo("Run kagami ledger --mirror=-m");
+        assertThat(Remedy.READ_LEDGER.text(Map.of("mirror", "-m"))).isEqualTo("Run `kagami ledger --mirror=-m`");
         assertThat(CommandText.of("x {mirror}", "it's $a")).isEqualTo("x 'it'\\''s $a'");
     }
 
     @Test
-    void everyCommandWithANameIsMarkedAndUsesASubcommand() {
+    void everyCommandIsMarkedAndUsesASubcommand() {
         for (StatusCode code : StatusCode.values()) {
             String template = code.template() + ". "
                     + (code.remedy() == null ? "" : code.remedy().template());
             assertThat(template).doesNotContainPattern("--(start|stop|drain|recover|resume|describe|check)( |$)");
-            assertThat(template.replaceAll("`[^`]*`", "")).doesNotContainPattern("(--[a-z-]+|kagami mirrors \\w+) \\{");
+            assertThat(template.replaceAll("`[^`]*`", "")).doesNotContainPattern("--[a-z-]+ \\{|kagami ");
         }
     }
 

@@ -363,8 +363,9 @@ public sealed interface PushRecord extends ClusterRecord {
         return state.topic(topicId).map(TopicImage::push).filter(push -> push.index() == index);
     }
 
+    /** It has no remedy, because the coordinator repeats the step and shows this as the reason of its wait. */
     private static Refusal stale() {
         return Refusal.of(
-                Errors.INVALID_UPDATE_VERSION, "Another command has just changed the topic. Repeat this one.");
+                Errors.INVALID_UPDATE_VERSION, "another command has just changed the topic");
     }
 }

@@ -93,7 +93,7 @@ public record ChangeScreen(MirrorResponse response) {
         for (Notice notice : response.notices()) {
             withoutCode.remove(notice.text());
             if (shown.test(notice)) {
-                findings.add(notice.code(), null, "Warning: " + notice.text());
+                findings.addWarning(notice);
             }
         }
         withoutCode.forEach(text -> findings.add("warning", null, "Warning: " + text));

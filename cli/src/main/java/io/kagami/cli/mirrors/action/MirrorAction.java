@@ -1,5 +1,7 @@
 package io.kagami.cli.mirrors.action;
 
+import io.kagami.protocol.status.SuggestedCommand;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.view.Json;
@@ -16,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -49,7 +50,7 @@ public abstract class MirrorAction implements Callable<Integer> {
     private boolean flagForm;
 
     protected MirrorAction(Screen screen, Clusters clusters) {
-        this.screen = screen;
+        this.screen = screen.withContext(this::context);
         this.clusters = clusters;
     }
 
@@ -67,11 +68,20 @@ public abstract class MirrorAction implements Callable<Integer> {
                                 .matchedOptions()
                                 .isEmpty(),
                 "options must come after '" + spec.name() + "'");
-        spec.positionalParameters().stream()
-                .filter(parameter -> parameter.paramLabel().equals(MIRROR_LABEL))
-                .forEach(name ->
-                        require(name.stringValues().stream().noneMatch(String::isBlank), "the mirror name is empty"));
+        require(mirrorName().filter(String::isBlank).isEmpty(), "the mirror name is empty");
         return run();
+    }
+
+    private Optional<String> mirrorName() {
+        return spec.positionalParameters().stream()
+                .filter(parameter -> parameter.paramLabel().equals(MIRROR_LABEL))
+                .flatMap(parameter -> parameter.stringValues().stream())
+                .findFirst();
+    }
+
+    /** Completes the commands in a notice with this command's mirror and connection options. */
+    protected final CommandContext context() {
+        return connection.context().withMirror(mirrorName().orElse(null));
     }
 
     public final int callInFlagForm() {
@@ -105,10 +115,8 @@ public abstract class MirrorAction implements Callable<Integer> {
      * @param options each preceded by a space
      */
     protected final String suggest(String subcommand, List<String> positionals, String options) {
-        String words = positionals.stream().map(CommandText::quoted).collect(Collectors.joining(" "));
-        return positionals.get(0).startsWith("-")
-                ? suggest("mirrors " + subcommand + options) + " -- " + words
-                : suggest("mirrors " + subcommand + " " + words + options);
+        return connection.suggest(new SuggestedCommand(
+                List.of("kagami", "mirrors", subcommand), positionals, ConnectionOptions.words(options)));
     }
 
     /** Those of these options that the command line has, for {@link #suggest}. */

@@ -1,5 +1,7 @@
 package io.kagami.cli.mirrors.action;
 
+import java.util.HashMap;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.Shell;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LossTable;
@@ -16,7 +18,6 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FailoverLoss;
-import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -24,7 +25,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -132,8 +133,15 @@ public record MirrorResult(
                 .toList();
     }
 
-    private static List<String> warnings(MirrorResponse response) {
+    private CommandContext context() {
+        return screen.context().get().withMirror(mirror);
+    }
+
+    private List<String> warnings(MirrorResponse response) {
+        Map<String, String> completed = new HashMap<>();
+        response.notices().forEach(notice -> completed.put(notice.text(), notice.text(context())));
         return response.warnings().stream()
+                .map(warning -> completed.getOrDefault(warning, warning))
                 .map(warning -> "Warning: " + Printable.text(warning))
                 .toList();
     }
@@ -142,7 +150,7 @@ public record MirrorResult(
         return lines(
                 response.topics().stream().filter(topic -> topic.errorCode() != 0),
                 prefix,
-                topic -> Stream.of(Wire.sentence(topic.errorCode(), topic.errorMessage())));
+                (topic, context) -> Stream.of(Wire.sentence(topic.errorCode(), context.complete(topic.errorMessage(), topic.causes()))));
     }
 
     /** Replaces the notes of a failover when there are too many, because the first few could omit the largest loss. */
@@ -160,7 +168,7 @@ public record MirrorResult(
             return Optional.empty();
         }
         String details =
-                "For group offsets and differences, run: " + CommandText.of("kagami mirrors receipt {mirror}", mirror);
+                "For group offsets and differences, run: " + CommandText.of("kagami mirrors receipt NAME", context());
         return Optional.of(Stream.concat(LossTable.lines(screen, losses).stream(), Stream.of(details))
                 .toList());
     }
@@ -169,24 +177,24 @@ public record MirrorResult(
         return lines(
                         done.stream(),
                         "  ",
-                        topic -> everyTopic || topic.causes().isEmpty()
+                        (topic, context) -> everyTopic || topic.causes().isEmpty()
                                 ? Stream.ofNullable(topic.errorMessage())
-                                : topic.causes().stream().map(Notice::text))
+                                : topic.causes().stream().map(cause -> cause.text(context)))
                 .stream()
                 .flatMap(line -> screen.fit(line).stream())
                 .toList();
     }
 
-    private List<String> lines(Stream<TopicResult> topics, String prefix, Function<TopicResult, Stream<String>> texts) {
+    private List<String> lines(Stream<TopicResult> topics, String prefix, BiFunction<TopicResult, CommandContext, Stream<String>> texts) {
         if (everyTopic) {
             return topics.flatMap(topic ->
-                            texts.apply(topic).map(text -> prefix + topic.topic() + ": " + Printable.text(text)))
+                            texts.apply(topic, context().withTopic(topic.topic())).map(text -> prefix + topic.topic() + ": " + Printable.text(text)))
                     .toList();
         }
         TopicNotes notes = new TopicNotes();
         Map<Boolean, List<TopicResult>> planned = topics.collect(Collectors.partitioningBy(this::printsByCode));
-        planned.get(false).forEach(topic -> texts.apply(topic).forEach(text -> notes.add(topic.topic(), text)));
-        return Stream.concat(PlanLines.of(planned.get(true), prefix).stream(), notes.lines(prefix).stream())
+        notes.addAll(planned.get(false), texts, context());
+        return Stream.concat(PlanLines.of(planned.get(true), prefix, context()).stream(), notes.lines(prefix).stream())
                 .toList();
     }
 

@@ -13,7 +13,6 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
-import io.kagami.protocol.status.CommandText;
 import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.Collection;
@@ -53,12 +52,10 @@ public final class OperationWait {
     /** Why the command's own response will not come; null while it may. */
     private volatile String lost;
 
-    /** @param connect opens the connection for the polls */
-    public OperationWait(String mirror, String id, Supplier<Wire> connect, OperationView view) {
-        this(mirror, id, connect, view, CommandText.of("kagami mirrors wait {mirror}", mirror) + " " + id);
-    }
-
-    /** @param waitCommand gets the result if this wait ends without it */
+    /**
+     * @param connect opens the connection for the polls
+     * @param waitCommand gets the result if this wait ends without it
+     */
     public OperationWait(String mirror, String id, Supplier<Wire> connect, OperationView view, String waitCommand) {
         this.waitCommand = waitCommand;
         this.mirror = mirror;

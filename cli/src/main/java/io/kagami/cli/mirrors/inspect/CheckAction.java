@@ -137,8 +137,8 @@ public final class CheckAction extends MirrorAction {
                                 : "Group offsets are up to " + Numbers.seconds(checked.offsetsAgeMs())
                                         + " old; consumers would repeat the work since.");
             }
-            lines.addAll(FindingLines.section("Reasons", checked.findings(), Severity.ERROR));
-            lines.addAll(FindingLines.section("Warnings", checked.findings(), Severity.WARNING));
+            lines.addAll(FindingLines.section("Reasons", checked.findings(), Severity.ERROR, context()));
+            lines.addAll(FindingLines.section("Warnings", checked.findings(), Severity.WARNING, context()));
         }
         lines.stream()
                 .flatMap(line -> json ? Stream.of(line) : screen.fit(line).stream())

@@ -79,7 +79,7 @@ final class CheckScreen {
                     LossFacts.records(loss) + (hasProblems() ? "; the problems below may add to that" : ""));
         }
         LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()).map(ageMs -> orKnown(ageMs, described)));
-        source.ifPresent(state -> answer.fact("Source", Outage.cause(state)));
+        source.ifPresent(state -> answer.fact("Source", Outage.cause(state, screen.context().get())));
         return withFindings(answer);
     }
 
@@ -96,8 +96,7 @@ final class CheckScreen {
             answer.findings()
                     .add(
                             finding.severity() + kind,
-                            finding.topic(),
-                            (finding.severity() == Severity.WARNING ? "Warning: " : "Problem: ") + finding.text());
+                            (finding.severity() == Severity.WARNING ? "Warning: " : "Problem: "), finding);
         }
         return answer;
     }

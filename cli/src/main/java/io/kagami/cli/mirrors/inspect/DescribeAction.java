@@ -149,7 +149,7 @@ public final class DescribeAction extends MirrorAction {
         } else if (failed || byPartition || !screen.live()) {
             print(
                     failed
-                            ? Table.stack(MirrorRows.failed(rows), pushes.failures())
+                            ? Table.stack(MirrorRows.failed(rows, context()), pushes.failures(context()))
                             : Table.stack(
                                     MirrorRows.describe(rows), pushes.offsets(), new ForwardRows(selected).table()));
         } else {
@@ -159,8 +159,8 @@ public final class DescribeAction extends MirrorAction {
     }
 
     private void printRemarks(MirrorDescription described, Predicate<String> shown) {
-        List<String> remarks = new ArrayList<>(MirrorRows.remarks(described));
-        remarks.addAll(new ForwardRows(MirrorRows.only(List.of(described), shown, failed)).remarks());
+        List<String> remarks = new ArrayList<>(MirrorRows.remarks(described, context()));
+        remarks.addAll(new ForwardRows(MirrorRows.only(List.of(described), shown, failed)).remarks(context().withMirror(described.mirror())));
         for (String remark : remarks) {
             printNote("Mirror " + described.mirror() + ": " + Printable.text(remark));
         }

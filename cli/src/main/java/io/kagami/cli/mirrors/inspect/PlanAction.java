@@ -132,9 +132,9 @@ public final class PlanAction extends MirrorAction {
             lines.addAll(screen.fit(disk.summary()));
         }
         Stream.of(
-                        FindingLines.section("Problems", findings, Severity.ERROR),
-                        FindingLines.section("Not checked", findings, Severity.UNKNOWN),
-                        FindingLines.section("Warnings", findings, Severity.WARNING))
+                        FindingLines.section("Problems", findings, Severity.ERROR, context()),
+                        FindingLines.section("Not checked", findings, Severity.UNKNOWN, context()),
+                        FindingLines.section("Warnings", findings, Severity.WARNING, context()))
                 .flatMap(List::stream)
                 .forEach(line -> lines.addAll(screen.fit(line)));
         lines.add("");

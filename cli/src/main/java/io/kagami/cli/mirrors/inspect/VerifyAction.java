@@ -141,10 +141,10 @@ public final class VerifyAction extends MirrorAction {
             lines.add(Json.write(report.json()));
         } else {
             lines.addAll((hasFixedLayout() ? report.fixedTable() : report.table()).lines());
-            lines.addAll(FindingLines.section("Differences", report.findings(), Severity.ERROR));
-            lines.addAll(FindingLines.section("Could not be compared", report.findings(), Severity.UNKNOWN));
+            lines.addAll(FindingLines.section("Differences", report.findings(), Severity.ERROR, context()));
+            lines.addAll(FindingLines.section("Could not be compared", report.findings(), Severity.UNKNOWN, context()));
             lines.addAll(FindingLines.section(
-                    "Not compared, or different as expected", report.findings(this::suggest), Severity.WARNING));
+                    "Not compared, or different as expected", report.findings(), Severity.WARNING, context()));
             lines.addAll(List.of("", report.summary()));
         }
         lines.forEach(screen.out()::println);

@@ -157,7 +157,7 @@ public final class ApplyAction extends MirrorAction {
             Set<String> warnings = new LinkedHashSet<>(diff.warnings());
             if (!dryRun && !diff.changes().isEmpty()) {
                 warnings.addAll(
-                        SourceReport.of(wire, diff.mirror(), this::suggest).warnings());
+                        SourceReport.of(wire, diff.mirror(), context()).warnings());
             }
             warnings.forEach(warning -> warn("mirror " + diff.mirror() + ": " + warning));
         }

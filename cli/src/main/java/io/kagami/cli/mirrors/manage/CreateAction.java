@@ -68,7 +68,7 @@ public final class CreateAction extends MirrorAction {
             if (response.errorCode() != 0 || !json) {
                 output.print(response, "Created");
             }
-            SourceReport report = SourceReport.of(wire, mirror, this::suggest);
+            SourceReport report = SourceReport.of(wire, mirror, context());
             if (json) {
                 Map<String, Object> result = output.resultJson(response, true);
                 report.addTo(result, response.warnings());

@@ -1,5 +1,6 @@
 package io.kagami.cli.mirrors.manage;
 
+import java.util.List;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.MirrorResult;
@@ -55,7 +56,7 @@ public final class WaitAction extends MirrorAction {
             MirrorResponse result = found.result() != null
                     ? found.result()
                     : new OperationWait(
-                                    mirror, id, this::connect, new OperationView(screen, json, mirror, topic -> true))
+                                    mirror, id, this::connect, new OperationView(screen, json, mirror, topic -> true), suggest("wait", List.of(mirror, id), ""))
                             .attach(wire);
             boolean plan = found.kind() == MirrorOperation.Kind.PUSH || found.kind() == MirrorOperation.Kind.HANDOVER;
             return (plan ? output.asPlan() : output)

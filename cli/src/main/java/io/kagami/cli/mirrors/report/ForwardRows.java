@@ -1,5 +1,6 @@
 package io.kagami.cli.mirrors.report;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.ForwardCells;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.NoticeJson;
@@ -44,7 +45,7 @@ public final class ForwardRows {
     }
 
     /** Names the producers and groups, and the partitions that cannot forward. */
-    public List<String> remarks() {
+    public List<String> remarks(CommandContext context) {
         return PlanLines.of(
                 rows.stream()
                         .map(row -> new TopicResult(
@@ -53,7 +54,7 @@ public final class ForwardRows {
                                 null,
                                 row.topic().notes()))
                         .toList(),
-                "forwarding of ");
+                "forwarding of ", context);
     }
 
     List<Map<String, Object>> json() {

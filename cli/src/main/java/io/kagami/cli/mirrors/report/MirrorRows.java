@@ -1,5 +1,7 @@
 package io.kagami.cli.mirrors.report;
 
+import java.util.stream.Stream;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.NoticeJson;
@@ -143,7 +145,7 @@ public final class MirrorRows {
         return table;
     }
 
-    public static Table failed(List<Row> rows) {
+    public static Table failed(List<Row> rows, CommandContext context) {
         Table table = new Table("MIRROR", "TOPIC", "PARTITION", "STATE", "RETRY", "ERROR");
         for (Row row : rows) {
             MirrorPartitionDescription p = row.partition();
@@ -153,9 +155,13 @@ public final class MirrorRows {
                     p.partition(),
                     p.state(),
                     retry(row),
-                    orUnknown(oneLine(p.errorMessage())));
+                    orUnknown(oneLine(error(p, context.withMirror(row.mirror()).withTopic(row.topic())))));
         }
         return table;
+    }
+
+    private static String error(MirrorPartitionDescription p, CommandContext context) {
+        return context.complete(p.errorMessage(), Stream.concat(Stream.ofNullable(p.error()), p.notes().stream()).toList());
     }
 
     public static List<Map<String, Object>> listJson(List<MirrorListing> mirrors) {
@@ -270,13 +276,14 @@ public final class MirrorRows {
     }
 
     /** What an operator should know beside the table, a line each. */
-    public static List<String> remarks(MirrorDescription mirror) {
+    public static List<String> remarks(MirrorDescription mirror, CommandContext connection) {
+        CommandContext context = connection.withMirror(mirror.mirror());
         List<String> remarks = new ArrayList<>();
-        status(mirror).ifPresent(remarks::add);
+        status(mirror, context).ifPresent(remarks::add);
         oldEnds(mirror).ifPresent(remarks::add);
         remarks.addAll(leftOut(mirror));
         remarks.addAll(drains(mirror));
-        remarks.addAll(new PushRows(List.of(mirror)).remarks());
+        remarks.addAll(new PushRows(List.of(mirror)).remarks(context));
         for (MirrorSync sync : mirror.syncs()) {
             if (sync.name().equals(MirrorSync.HUNG_DISKS)) {
                 remarks.add(sync.errorMessage());
@@ -286,12 +293,12 @@ public final class MirrorRows {
                 remarks.add("sync of " + sync.name() + ": "
                         + (unreachable ? "waiting for the source" : oneLine(sync.errorMessage())));
             }
-            notable(sync, mirror.health())
+            notable(sync, mirror.health(), context)
                     .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));
         }
         ledgerEntries(mirror)
                 .ifPresent(text -> remarks.add(
-                        text + "; run " + CommandText.of("kagami ledger --mirror {mirror}", mirror.mirror())));
+                        text + "; run `" + CommandText.of("kagami ledger --mirror NAME", context) + "`"));
         return remarks;
     }
 
@@ -305,25 +312,29 @@ public final class MirrorRows {
     }
 
     /** After a failover of all topics, the connection to the source is no concern. */
-    public static Optional<String> status(MirrorDescription mirror) {
+    public static Optional<String> status(MirrorDescription mirror, CommandContext connection) {
+        CommandContext context = connection.withMirror(mirror.mirror());
         return mirror.health() != null && new MirrorSummary(mirror).hasFailedOver()
-                ? mirror.health().remarks().reduce((first, second) -> first + "; " + second)
-                : status(mirror.sourceStatus(), mirror.health());
+                ? mirror.health().remarks(context).reduce((first, second) -> first + "; " + second)
+                : status(mirror.sourceStatus(), mirror.health(), context);
     }
 
     /** Empty if all is well. A broker of an earlier release sends only the text, which is then always shown. */
-    public static Optional<String> status(String text, MirrorHealth health) {
-        return health != null && health.isHealthy() ? Optional.empty() : Optional.ofNullable(text);
+    public static Optional<String> status(String text, MirrorHealth health, CommandContext context) {
+        if (health == null) {
+            return Optional.ofNullable(text);
+        }
+        return health.isHealthy() ? Optional.empty() : Optional.ofNullable(health.hasCommand() ? health.text(context) : text);
     }
 
     /** The differences and warnings that the mirror's status does not name already; all notes if they have no codes. */
-    private static List<String> notable(MirrorSync sync, MirrorHealth health) {
+    private static List<String> notable(MirrorSync sync, MirrorHealth health, CommandContext context) {
         if (sync.details() == null) {
             return sync.name().equals(MirrorSync.DRAIN) ? List.of() : sync.notes();
         }
         List<Notice> differences = new ArrayList<>(sync.details().differences());
         differences.removeAll(health.held());
-        return new SyncNotes(List.of(), differences, sync.details().warnings()).texts();
+        return new SyncNotes(List.of(), differences, sync.details().warnings()).texts(context);
     }
 
     /** A line for each start position that has left out records, and a warning for compacted topics. */
@@ -351,7 +362,7 @@ public final class MirrorRows {
                     + Numbers.of(compacted.size(), "compacted topic") + ": "
                     + compacted.stream().limit(NAMES_MAX).collect(Collectors.joining(", "))
                     + (compacted.size() > NAMES_MAX ? ", ..." : "")
-                    + "; kagami mirrors recover with --recopy copies a topic whole");
+                    + "; the mirrors recover command with --recopy copies a topic whole");
         }
         return lines;
     }

@@ -79,7 +79,7 @@ public final class MirrorScreen {
             if (outage) {
                 answer.verdict(Outage.verdict(health.source()));
             }
-            answer.fact("Source", Outage.cause(health.source()));
+            answer.fact("Source", Outage.cause(health.source(), screen.context().get().withMirror(mirror.mirror())));
         }
         if (Outage.lacksQuorum(health.notes())) {
             answer.verdict(Outage.NO_QUORUM);
@@ -95,12 +95,13 @@ public final class MirrorScreen {
     }
 
     private void addFindings(Findings findings) {
+        findings.setMirror(mirror.mirror());
         for (TopicSummary topic : topics) {
             topic.failures().stream()
                     .filter(partition -> partition.error() != null)
-                    .forEach(partition -> findings.add(topic.name() + "-" + partition.partition(), partition.error()));
+                    .forEach(partition -> findings.addAbout(topic.name() + "-" + partition.partition(), topic.name(), partition.error()));
             if (topic.role() == TopicSummary.Role.PUSHED) {
-                topic.notices().forEach(note -> findings.add(topic.name() + "-" + note.partition(), note.notice()));
+                topic.notices().forEach(note -> findings.addAbout(topic.name() + "-" + note.partition(), topic.name(), note.notice()));
             }
         }
         Stream.concat(health.notes().stream(), health.held().stream())
@@ -127,7 +128,7 @@ public final class MirrorScreen {
         if (sync.details() != null) {
             Stream.concat(sync.details().differences().stream(), sync.details().warnings().stream())
                     .filter(notice -> hasOwnCause(notice) && !health.held().contains(notice))
-                    .forEach(notice -> findings.add(subject, notice));
+                    .forEach(notice -> findings.addAbout(subject, null, notice));
         }
     }
 }

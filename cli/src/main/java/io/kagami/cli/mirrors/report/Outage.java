@@ -1,5 +1,6 @@
 package io.kagami.cli.mirrors.report;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
@@ -47,13 +48,13 @@ public final class Outage {
     }
 
     /** The reason and the remedy, without what {@link #verdict} says. */
-    public static String cause(Notice source) {
+    public static String cause(Notice source, CommandContext context) {
         return source.is(StatusCode.SOURCE_UNREACHABLE)
                 ? Printable.text(Stream.of("reason", "advice")
                         .map(source.values()::get)
                         .filter(text -> text != null && !text.isEmpty())
                         .collect(Collectors.joining(". ")))
-                : Printable.text(source.text());
+                : Printable.text(source.text(context));
     }
 
     /** What a failover of the mirrored topics would lose. A recent measurement is not exact once the source is gone. */

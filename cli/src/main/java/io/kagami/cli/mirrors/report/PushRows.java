@@ -1,5 +1,6 @@
 package io.kagami.cli.mirrors.report;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
@@ -23,7 +24,11 @@ import java.util.stream.Stream;
 public final class PushRows {
     private static final int COMMANDS_MAX = 5;
 
-    private record Row(String mirror, MirrorTopicDescription topic, MirrorPartitionDescription partition) {}
+    private record Row(String mirror, MirrorTopicDescription topic, MirrorPartitionDescription partition) {
+        CommandContext in(CommandContext context) {
+            return context.withMirror(mirror).withTopic(topic.topic());
+        }
+    }
 
     private final List<Row> rows;
 
@@ -62,7 +67,7 @@ public final class PushRows {
         return table;
     }
 
-    public Table failures() {
+    public Table failures(CommandContext context) {
         Table table = new Table("MIRROR", "PUSHED-TOPIC", "PARTITION", "STATE", "ERROR");
         failed().forEach(row -> {
             MirrorPartitionDescription p = row.partition();
@@ -71,13 +76,14 @@ public final class PushRows {
                     row.topic().topic(),
                     p.partition(),
                     p.state(),
-                    p.error() == null ? Numbers.UNKNOWN : p.error().text());
+                    p.error() == null ? Numbers.UNKNOWN : p.error().text(row.in(context)));
         });
         return table;
     }
 
     /** What delays the partitions, and the commands that continue the failed ones. */
-    List<String> remarks() {
+    List<String> remarks(CommandContext context) {
+        // The notes are listed by partition, so their commands are only mentioned.
         List<String> remarks = new ArrayList<>(PlanLines.of(
                 rows.stream()
                         .map(row -> new TopicResult(
@@ -86,15 +92,15 @@ public final class PushRows {
                                 null,
                                 row.partition().notes()))
                         .toList(),
-                "push of "));
+                "push of ", context.withMirror(null)));
         failed().flatMap(row -> Optional.ofNullable(row.partition().error())
                         .flatMap(Notice::remedy)
-                        .map(remedy -> remedy.command(row.mirror(), row.topic().topic()))
+                        .map(remedy -> remedy.command(row.in(context)))
                         .stream())
                 .filter(command -> !command.isEmpty())
                 .distinct()
                 .limit(COMMANDS_MAX)
-                .forEach(command -> remarks.add("after fixing the cause, run: " + command));
+                .forEach(command -> remarks.add("after fixing the cause, run `" + command + "`"));
         return remarks;
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.cli.mirrors.report;
 
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
@@ -17,7 +18,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /** What a mirror finds on its source right after it was created or altered: the connection, and what each pattern matches. */
@@ -25,9 +25,10 @@ public record SourceReport(String status, MirrorHealth health, List<PatternMatch
     /**
      * The change is stored already, so a failed check is a warning.
      *
-     * @param suggest makes a command of arguments
+     * @param connection completes the suggested commands
      */
-    public static SourceReport of(Wire wire, String mirror, UnaryOperator<String> suggest) {
+    public static SourceReport of(Wire wire, String mirror, CommandContext connection) {
+        CommandContext context = connection.withMirror(mirror);
         MirrorDescription described;
         try {
             described = wire.describeMirrors(
@@ -42,17 +43,17 @@ public record SourceReport(String status, MirrorHealth health, List<PatternMatch
         String status = described.sourceStatus();
         MirrorHealth health = described.health();
         if (health != null && health.isConnected()) {
-            MirrorRows.status(status, health).ifPresent(warnings::add);
+            MirrorRows.status(status, health, context).ifPresent(warnings::add);
         } else if (health != null) {
             warnings.add(
                     (health.source().is(StatusCode.CONNECTING) && health.notes().isEmpty()
                                     ? "timed out waiting for " + described.sourceBootstrapServers()
                                             + "; check the addresses and firewalls"
-                                    : status)
+                                    : MirrorRows.status(status, health, context).orElse(status))
                             + ". The mirror keeps retrying. To change it: "
-                            + suggest.apply(CommandText.of(
-                                    "configs --alter --entity-type cluster-mirrors --entity-name {mirror} --add-config-file FILE",
-                                    mirror)));
+                            + CommandText.of(
+                                    "kagami configs alter --entity-type cluster-mirrors --entity-name NAME --add-config-file FILE",
+                                    context));
         }
         warnings.addAll(check.warnings());
         return new SourceReport(status, health, check.matches(), warnings);

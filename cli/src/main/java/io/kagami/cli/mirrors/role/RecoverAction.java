@@ -88,7 +88,7 @@ public final class RecoverAction extends TopicsAction {
         List<String> lines = new ArrayList<>(List.of(
                 "Preview for " + Numbers.of(described.topics().size(), "topic") + " in mirror " + mirror + ":"));
         lines.addAll(notes.lines("  "));
-        MirrorRows.status(described.sourceStatus(), described.health())
+        MirrorRows.status(described.sourceStatus(), described.health(), context())
                 .ifPresent(status -> lines.add("Source: " + status));
         lines.forEach(line -> screen.fit(line).forEach(screen.terminal().out()::println));
     }

@@ -1,5 +1,6 @@
 package io.kagami.mirror.coordinator.push;
 
+import org.apache.kafka.common.protocol.Errors;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -31,6 +32,9 @@ final class PushResults {
 
     static TopicResult failed(String topic, Throwable failure) {
         Throwable cause = Causes.of(failure);
+        if (Refused.codeOf(cause) == Errors.INVALID_UPDATE_VERSION.code()) {
+            return TopicResult.of(topic, Errors.INVALID_UPDATE_VERSION, StatusCode.SUPERSEDED.of());
+        }
         return cause instanceof Halt halt
                 ? refused(topic, halt.notice())
                 : new TopicResult(topic, Refused.codeOf(cause), Texts.reason(cause));
