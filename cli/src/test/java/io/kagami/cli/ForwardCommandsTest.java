@@ -13,6 +13,7 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -102,7 +103,10 @@ class ForwardCommandsTest {
         assertThat(shell.out().lines().map(line -> line.replaceAll(" +", " ")))
                 .endsWith(
                         "m stuck UNAVAILABLE ? ? ? ?", "m mixed FORWARDING 999 1 1% no", "m done SWITCHING 5 0 0% yes");
-        assertThat(shell.err()).hasLineCount(3).containsSubsequence(UNAVAILABLE.text(), DIRECT.text());
+        assertThat(shell.err())
+                .hasLineCount(3)
+                .containsSubsequence(
+                        UNAVAILABLE.text(CommandContext.NONE.withMirror("m").withTopic("stuck")), DIRECT.text());
     }
 
     @Test

@@ -3,6 +3,7 @@ package io.kagami.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.mirrors.MirrorsCommand;
+import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
@@ -107,7 +108,7 @@ class MirrorSubcommandsTest {
     @ParameterizedTest
     @CsvSource({"topics, 0", "mirrors --list, 0", "mirrors describe list, 1"})
     void onlyTheNamedSubcommandIsBuilt(String line, int built) {
-        assertThat(MirrorsCommand.commandLine(null, null, List.of(line.split(" ")))
+        assertThat(MirrorsCommand.commandLine(Screen.plain(null, null), null, List.of(line.split(" ")))
                         .getSubcommands())
                 .hasSize(built);
     }

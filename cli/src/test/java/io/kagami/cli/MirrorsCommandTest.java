@@ -651,7 +651,7 @@ class MirrorsCommandTest {
                         Mirror m: sync of groups: no coordinator
                         Mirror m: sync of groups: 2 groups
                         Mirror m: sync of configs: t: retention.ms
-                        Mirror m: the loss ledger has entries (2 RETENTION_GAP, 1 TRUNCATED); run kagami ledger --mirror m
+                        Mirror m: the loss ledger has entries (2 RETENTION_GAP, 1 TRUNCATED); run `kagami ledger --mirror m`
                         """);
         assertThat(shell.run("mirrors", "--describe", "--json")).isZero();
         assertThat(shell.out()).contains("\"losses\"", "\"RETENTION_GAP\": 2");

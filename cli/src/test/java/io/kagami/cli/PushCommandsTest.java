@@ -2,8 +2,6 @@ package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.Stream;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.MirrorProgress;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.protocol.JsonText;
@@ -16,6 +14,7 @@ import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
 import io.kagami.protocol.status.StatusCode;
@@ -23,6 +22,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -132,12 +132,15 @@ class PushCommandsTest {
     @CsvSource({"false, handover --yes", "false, push --off --yes", "true, push --off --yes"})
     void topicsWithTheSameRefusalShareOneCompleteCommand(boolean terminal, String command) {
         Notice running = StatusCode.HANDOVER_RUNNING.of();
-        respond(Stream.of("a", "pay.eu").map(topic -> TopicResult.of(topic, Errors.INVALID_REQUEST, running)).toList());
+        respond(Stream.of("a", "pay.eu")
+                .map(topic -> TopicResult.of(topic, Errors.INVALID_REQUEST, running))
+                .toList());
         shell.live = terminal;
 
         assertThat(run(command + " m --topics all --bootstrap-server dr:1")).isOne();
         assertThat(shell.out() + shell.err())
-                .containsOnlyOnce("`kagami mirrors push m --topics 'a,pay\\.eu' --off --force --bootstrap-server dr:1`");
+                .containsOnlyOnce(
+                        "`kagami mirrors push m --topics 'a,pay\\.eu' --off --force --bootstrap-server dr:1`");
     }
 
     @Test
@@ -156,7 +159,10 @@ class PushCommandsTest {
         assertThat(run("describe m")).isZero();
         assertThat(rows()).hasSize(3).endsWith("m a 0 100 40 60 HANDING_OVER", "m b 0 100 40 60 FAILED");
         assertThat(run("describe m --failed")).isZero();
-        assertThat(rows()).hasSize(2).endsWith("m b 0 FAILED " + FOREIGN.text(CommandContext.NONE.withMirror("m").withTopic("b")));
+        assertThat(rows())
+                .hasSize(2)
+                .endsWith("m b 0 FAILED "
+                        + FOREIGN.text(CommandContext.NONE.withMirror("m").withTopic("b")));
         assertThat(shell.err()).contains(Remedy.RECREATE_TARGET.command("m", "b"));
         assertThat(run("describe m --topics b --json")).isZero();
         assertThat(JsonText.write(JsonText.read(shell.out())).replace('"', '\''))

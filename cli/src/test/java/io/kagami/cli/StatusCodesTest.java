@@ -2,7 +2,6 @@ package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.mirrors.report.MirrorRows;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
@@ -12,6 +11,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

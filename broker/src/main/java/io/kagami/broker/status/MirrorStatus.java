@@ -1,10 +1,10 @@
 package io.kagami.broker.status;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Lag;
@@ -246,7 +246,9 @@ record MirrorStatus(
         for (ForwardedTopic topic : mirror.forwards()) {
             topic.faults()
                     .forEach(note -> byCode.computeIfAbsent(
-                            note.code(), code -> "Forwarding of " + topic.topic() + ": " + note.text(context(mirror).withTopic(topic.topic()))));
+                            note.code(),
+                            code -> "Forwarding of " + topic.topic() + ": "
+                                    + note.text(context(mirror).withTopic(topic.topic()))));
         }
         return byCode.values();
     }

@@ -1,6 +1,5 @@
 package io.kagami.broker.status;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.broker.metrics.HttpReply;
 import io.kagami.broker.status.MirrorStatus.Failure;
 import io.kagami.broker.status.MirrorStatus.Label;
@@ -8,6 +7,7 @@ import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.NodeScrub;
@@ -250,7 +250,15 @@ final class StatusHtml {
                     failure.topic(),
                     failure.partition(),
                     failure.attempts(),
-                    failure.error().cause() + (failure.notes().isEmpty() ? "" : "; " + Notice.join(failure.notes(), CommandContext.NONE.withMirror(mirror.name()).withTopic(failure.topic()))),
+                    failure.error().cause()
+                            + (failure.notes().isEmpty()
+                                    ? ""
+                                    : "; "
+                                            + Notice.join(
+                                                    failure.notes(),
+                                                    CommandContext.NONE
+                                                            .withMirror(mirror.name())
+                                                            .withTopic(failure.topic()))),
                     remedy.text(failure.error().values()),
                     remedy.command(mirror.name(), failure.topic()));
         }

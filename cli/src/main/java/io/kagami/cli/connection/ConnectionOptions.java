@@ -1,16 +1,16 @@
 package io.kagami.cli.connection;
 
 import io.kagami.cli.shell.Words;
-import java.util.ArrayList;
-import io.kagami.protocol.status.SuggestedCommand;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClientOptions;
 import io.kagami.protocol.config.InvalidConfig;
+import io.kagami.protocol.status.CommandContext;
+import io.kagami.protocol.status.SuggestedCommand;
 import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;

@@ -2,7 +2,6 @@ package io.kagami.cli.demo;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.demo.SourceWriter.Producer;
 import io.kagami.cli.verify.Verification;
 import io.kagami.cli.verify.VerifyReport;
@@ -21,6 +20,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordHeader;
+import io.kagami.protocol.status.CommandContext;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,7 +112,8 @@ final class RoundTrip {
         steps.begin("Planning the push");
         List<TopicResult> plan = command("plan the push of", PrivateApi.PUSH_MIRROR_TOPICS, "dry-run");
         steps.done("Planned the push");
-        PlanLines.of(plan, "    ", CommandContext.NONE).forEach(line -> screen.fit(line).forEach(part -> steps.print(screen.dim(part))));
+        PlanLines.of(plan, "    ", CommandContext.NONE)
+                .forEach(line -> screen.fit(line).forEach(part -> steps.print(screen.dim(part))));
         steps.begin("Pushing to Kafka");
         command("push", PrivateApi.PUSH_MIRROR_TOPICS);
         produce(kagami, ORDERS);

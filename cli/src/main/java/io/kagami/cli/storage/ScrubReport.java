@@ -1,6 +1,5 @@
 package io.kagami.cli.storage;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.Bar;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
@@ -9,6 +8,7 @@ import io.kagami.cli.view.Table;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.ScrubResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.NodeScrub;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,14 +1,14 @@
 package io.kagami.cli.view;
 
-import java.util.stream.Stream;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Prints the findings of a plan, a check or a verification. */
 public final class FindingLines {
@@ -17,7 +17,8 @@ public final class FindingLines {
     private FindingLines() {}
 
     /** A blank line, the heading and the findings of one severity; empty if there are none. */
-    public static List<String> section(String heading, List<MirrorFinding> findings, Severity severity, CommandContext context) {
+    public static List<String> section(
+            String heading, List<MirrorFinding> findings, Severity severity, CommandContext context) {
         List<MirrorFinding> chosen = findings.stream()
                 .filter(finding -> finding.severity() == severity)
                 .toList();
@@ -38,7 +39,10 @@ public final class FindingLines {
 
     private static String line(MirrorFinding finding, CommandContext context) {
         return Printable.text(finding.kind() + ": " + (finding.topic() == null ? "" : "topic " + finding.topic() + ": ")
-                + context.withTopic(finding.topic()).complete(finding.text(), Stream.ofNullable(finding.notice()).toList()));
+                + context.withTopic(finding.topic())
+                        .complete(
+                                finding.text(),
+                                Stream.ofNullable(finding.notice()).toList()));
     }
 
     public static List<Map<String, Object>> json(List<MirrorFinding> findings) {

@@ -1,15 +1,15 @@
 package io.kagami.cli.view;
 
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
-import java.util.Objects;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 
 /** The findings of an {@link Answer}. Each is printed once with its subjects, and however many there are of one kind, every other kind is shown. */
@@ -135,9 +135,16 @@ public final class Findings {
     }
 
     private List<String> wrap(Screen screen, Finding finding, Set<Subject> subjects) {
-        String names = subjects.isEmpty() ? "" : TopicNotes.names(subjects.stream().map(Subject::name).distinct().toList()) + ": ";
-        CommandContext context = screen.context().get()
-                .withTopics(subjects.stream().map(Subject::topic).filter(Objects::nonNull).toList());
+        String names = subjects.isEmpty()
+                ? ""
+                : TopicNotes.names(
+                                subjects.stream().map(Subject::name).distinct().toList()) + ": ";
+        CommandContext context = screen.context()
+                .get()
+                .withTopics(subjects.stream()
+                        .map(Subject::topic)
+                        .filter(Objects::nonNull)
+                        .toList());
         String text = finding.notice() == null
                 ? finding.text()
                 : finding.notice().text(mirror == null ? context : context.withMirror(mirror));

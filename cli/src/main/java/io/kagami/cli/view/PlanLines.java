@@ -1,8 +1,8 @@
 package io.kagami.cli.view;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.math.BigDecimal;
@@ -69,7 +69,10 @@ public final class PlanLines {
         // A summary of one notice would save no line.
         int shown = notices.size() == LINES_PER_CODE + 1 ? notices.size() : LINES_PER_CODE;
         List<String> lines = new ArrayList<>();
-        notices.stream().limit(shown).forEach(notice -> lines.add(prefix + line(topics.get(notice), notice.text(context.withTopics(topics.get(notice))))));
+        notices.stream()
+                .limit(shown)
+                .forEach(notice -> lines.add(
+                        prefix + line(topics.get(notice), notice.text(context.withTopics(topics.get(notice))))));
         if (notices.size() > shown) {
             List<Notice> rest = notices.subList(shown, notices.size());
             List<String> names = rest.stream()

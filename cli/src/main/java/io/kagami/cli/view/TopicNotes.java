@@ -1,17 +1,17 @@
 package io.kagami.cli.view;
 
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import java.util.stream.Stream;
-import java.util.function.BiFunction;
-import java.util.HashMap;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
+import java.util.stream.Stream;
 
 /** Notes on topics, each printed once with the topics that share it. */
 public final class TopicNotes {
@@ -25,14 +25,22 @@ public final class TopicNotes {
     }
 
     /** Adds the texts of each result. Topics that share a text also share the command in it. */
-    public void addAll(List<TopicResult> results, BiFunction<TopicResult, CommandContext, Stream<String>> texts, CommandContext context) {
+    public void addAll(
+            List<TopicResult> results,
+            BiFunction<TopicResult, CommandContext, Stream<String>> texts,
+            CommandContext context) {
         Map<String, List<String>> sharing = new HashMap<>();
         results.forEach(result -> texts.apply(result, CommandContext.NONE)
-                .forEach(text -> sharing.computeIfAbsent(text, key -> new ArrayList<>()).add(result.topic())));
+                .forEach(text ->
+                        sharing.computeIfAbsent(text, key -> new ArrayList<>()).add(result.topic())));
         for (TopicResult result : results) {
             List<String> plain = texts.apply(result, CommandContext.NONE).toList();
             for (int i = 0; i < plain.size(); i++) {
-                add(result.topic(), texts.apply(result, context.withTopics(sharing.get(plain.get(i)))).toList().get(i));
+                add(
+                        result.topic(),
+                        texts.apply(result, context.withTopics(sharing.get(plain.get(i))))
+                                .toList()
+                                .get(i));
             }
         }
     }

@@ -3,13 +3,13 @@ package io.kagami.cli.verify;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.view.FindingLines;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MissingRecord;
 import io.kagami.protocol.MirrorMessages.ReplicaFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyRange;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;

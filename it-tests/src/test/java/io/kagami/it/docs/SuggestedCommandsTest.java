@@ -2,24 +2,24 @@ package io.kagami.it.docs;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.cli.connection.Clusters;
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.view.Screen;
-import io.kagami.cli.shell.Words;
 import io.kagami.cli.Shell;
-import java.io.Writer;
-import java.io.PrintWriter;
-import java.util.regex.Pattern;
-import java.util.Map;
-import io.kagami.protocol.status.StatusCode;
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.CommandContext;
+import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.shell.Words;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.Refused;
 import io.kagami.it.support.Checkout;
+import io.kagami.protocol.status.CommandContext;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.Remedy;
+import io.kagami.protocol.status.StatusCode;
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -85,7 +85,9 @@ class SuggestedCommandsTest {
         Map<String, String> values = Map.of("mirror", mirror, "topic", topic, "operation", "5f1c", Notice.NODE, "2");
         List<String> commands = Stream.concat(
                         Stream.of(StatusCode.values())
-                                .flatMap(code -> BACKTICKS.matcher(new Notice(code.name(), values).text(context)).results())
+                                .flatMap(code -> BACKTICKS
+                                        .matcher(new Notice(code.name(), values).text(context))
+                                        .results())
                                 .map(command -> command.group(1)),
                         Stream.of(Remedy.values()).map(remedy -> remedy.command(context)))
                 .filter(command -> !command.isEmpty())
@@ -100,7 +102,8 @@ class SuggestedCommandsTest {
     @ParameterizedTest
     @ValueSource(strings = {"mirrors resume prod", "mirrors resume --topics a", "mirrors wait prod", "configs alter"})
     void anIncompleteCommandReachesNoCluster(String arguments) {
-        assertThat(serversOf("kagami " + arguments + " --bootstrap-server " + SERVER)).isEmpty();
+        assertThat(serversOf("kagami " + arguments + " --bootstrap-server " + SERVER))
+                .isEmpty();
     }
 
     /** Runs a command until it asks for a client, because the commands check their required options after parsing. */

@@ -1,14 +1,14 @@
 package io.kagami.mirror.leader;
 
-import io.kagami.protocol.status.StatusCode;
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.status.CommandContext;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -87,9 +87,13 @@ final class StateChangeLog {
             line = line.addKeyValue("topic", only.topic()).addKeyValue("partition", only.partition());
         }
         if (transition.code() != null) {
-            CommandContext context = CommandContext.NONE.withMirror(mirror.name())
-                    .withTopics(batch.partitions().stream().map(MirrorPartition::topic).toList());
-            line = line.addKeyValue("code", transition.code()).addKeyValue("error", batch.error().text(context));
+            CommandContext context = CommandContext.NONE
+                    .withMirror(mirror.name())
+                    .withTopics(batch.partitions().stream()
+                            .map(MirrorPartition::topic)
+                            .toList());
+            line = line.addKeyValue("code", transition.code())
+                    .addKeyValue("error", batch.error().text(context));
         }
         if (transition.stored()) {
             line.log("Mirror partitions changed their state");

@@ -2,7 +2,6 @@ package io.kagami.mirror.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.push.Push;
@@ -17,6 +16,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
@@ -245,7 +245,9 @@ final class PartitionPush {
         return line.addKeyValue("mirror", id.mirror())
                 .addKeyValue("topic", id.topic())
                 .addKeyValue("partition", id.partition())
-                .addKeyValue("reason", reason.text(CommandContext.NONE.withMirror(id.mirror()).withTopic(id.topic())));
+                .addKeyValue(
+                        "reason",
+                        reason.text(CommandContext.NONE.withMirror(id.mirror()).withTopic(id.topic())));
     }
 
     void onConfirmed(Write write) {

@@ -25,6 +25,13 @@ public final class CommandText {
         return of(template, CommandContext.NONE.withMirror(mirror));
     }
 
+    /** @param template a command, or a part of one, with the slots {@code {mirror}} and {@code {topic}} */
+    public static String of(String template, String mirror, String topic) {
+        return fill(template, Map.of("mirror", mirror, "topic", topic), CommandContext.NONE)
+                .orElseThrow()
+                .line();
+    }
+
     /** @param context must complete the template */
     public static String of(String template, CommandContext context) {
         return fill(template, Map.of(), context).orElseThrow().line();
@@ -69,7 +76,7 @@ public final class CommandText {
     }
 
     private static List<String> words(String template, Map<String, String> values) {
-        return List.of(Template.resolveOptionalParts(template, values).split(" "));
+        return List.of(Template.resolveOptionalParts(template, values).strip().split(" "));
     }
 
     private static boolean isSlot(String word) {

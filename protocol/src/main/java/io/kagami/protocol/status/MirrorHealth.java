@@ -41,7 +41,9 @@ public record MirrorHealth(
 
     /** The sentences on everything but the connection. */
     public Stream<String> remarks(CommandContext context) {
-        return Stream.concat(notes.stream().map(note -> note.text(context)), held.stream().map(change -> SyncNotes.differs(change, context)));
+        return Stream.concat(
+                notes.stream().map(note -> note.text(context)),
+                held.stream().map(change -> SyncNotes.differs(change, context)));
     }
 
     /** The field {@code sourceStatus}. Earlier releases of the CLI parse its beginning. */

@@ -93,7 +93,10 @@ public record Notice(String code, Map<String, String> values) {
 
     /** Whether the cause or the remedy suggests a command. */
     public boolean hasCommand() {
-        return StatusCode.named(code).map(StatusCode::template).filter(Template::hasCommand).isPresent()
+        return StatusCode.named(code)
+                        .map(StatusCode::template)
+                        .filter(Template::hasCommand)
+                        .isPresent()
                 || remedy().map(Remedy::template).filter(Template::hasCommand).isPresent();
     }
 

@@ -1,7 +1,7 @@
 package io.kagami.protocol.status;
 
-import java.util.Optional;
 import java.util.Map;
+import java.util.Optional;
 
 /** The catalogue of remedies. Their names are published, and their sentences take the values of the {@link Notice}. */
 public enum Remedy {
@@ -18,7 +18,8 @@ public enum Remedy {
             "Use --from-scratch to truncate them and mirror the partition again; in a failback, check cluster.id first",
             "recover NAME --topics TOPICS --from-scratch"),
     STOP_TOPIC(
-            "Run `kagami mirrors failover NAME --topics TOPICS` to make it a regular, writable topic", "failover NAME --topics TOPICS"),
+            "Run `kagami mirrors failover NAME --topics TOPICS` to make it a regular, writable topic",
+            "failover NAME --topics TOPICS"),
     REPLACE_TOPIC(
             "The destination keeps its records; to mirror the new topic, stop and delete the destination topic, then start it again",
             "failover NAME --topics TOPICS"),
@@ -100,7 +101,8 @@ public enum Remedy {
     RECOPY_TOPIC("To copy it again, run `kagami mirrors recover {mirror} --topics {topic} --recopy`"),
     RECOPY_OR_ACKNOWLEDGE(
             "Review `kagami ledger --mirror {mirror} --topics {topic}`, then accept the entries with --acknowledge, or run `kagami mirrors recover {mirror} --topics {topic} --recopy`"),
-    RESTORE_INSTEAD("To reset them, run `kagami mirrors restore NAME --topics TOPICS` instead of a start, while the topic is stopped"),
+    RESTORE_INSTEAD(
+            "To reset them, run `kagami mirrors restore NAME --topics TOPICS` instead of a start, while the topic is stopped"),
     STOP_CONSUMERS("Stop them and wait for their session timeout, add them to groups.exclude, or use --force"),
     AWAIT_RESTORE(
             "It continues while the topic is mirrored: repeat the restore to wait for it, or fail over with --force"),
@@ -143,14 +145,18 @@ public enum Remedy {
     ALLOW_ON_TARGET("Add these ACLs on the target", "recover NAME --topics TOPICS"),
     STOP_WRITERS("Stop them, and let their transactions end"),
     DELETE_OLDER("If they must not return, delete them on the target with kafka-delete-records.sh"),
-    PUSH_AGAIN("Run `kagami mirrors recover NAME --topics TOPICS` to push those offsets again", "recover NAME --topics TOPICS"),
+    PUSH_AGAIN(
+            "Run `kagami mirrors recover NAME --topics TOPICS` to push those offsets again",
+            "recover NAME --topics TOPICS"),
     DESCRIBE_PUSHES("Run `kagami mirrors describe NAME` to list the pushed topics"),
     END_PUSH("Hand it over, or run `kagami mirrors push {mirror} --topics TOPICS --off` to end the push"),
     HAND_OVER_AGAIN("Fix the cause, then repeat the handover, if necessary with a longer --timeout"),
     TAKE_BACK(
             "Run `kagami mirrors failover NAME --topics TOPICS --force`, which restores them here. Then push the topic again, or run `kagami mirrors restore NAME --topics TOPICS` to accept the loss",
             "failover NAME --topics TOPICS --force"),
-    CANCEL_HANDOVER("Wait for it, or run `kagami mirrors pause NAME --topics TOPICS` to cancel it. If the target is lost and the operation has ended, `kagami mirrors push NAME --topics TOPICS --off --force` ends the push"),
+    CANCEL_HANDOVER(
+            "Wait for it, or run `kagami mirrors pause NAME --topics TOPICS` to cancel it."
+                    + " If the target is lost and the operation has ended, `kagami mirrors push NAME --topics TOPICS --off --force` ends the push"),
     AWAIT_HANDOVER(
             "Repeat the handover with the names of its topics to wait for it. If the target is lost, `kagami mirrors push NAME --topics TOPICS --off --force` makes the topic writable again"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");

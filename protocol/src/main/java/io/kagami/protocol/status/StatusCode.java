@@ -499,7 +499,8 @@ public enum StatusCode {
     PUSH_OF_READ_ONLY("the topic is read-only on this cluster; drain it or fail it over first"),
     TOPIC_PUSHED("the topic is pushed by mirror {mirror}", Remedy.END_PUSH),
     NOT_PUSHED("the topic is not pushed by this mirror", Remedy.DESCRIBE_PUSHES),
-    PUSH_STARTING("operation {operation} is changing the topic's push; wait for it with `kagami mirrors wait NAME {operation}`"),
+    PUSH_STARTING(
+            "operation {operation} is changing the topic's push; wait for it with `kagami mirrors wait NAME {operation}`"),
     PUSH_UNSUPPORTED("a push needs Apache Kafka 2.8 or later, and message format 2: {reason}"),
     PUSH_DENIED("the target denies the mirror's principal {operations} on {resource}", Remedy.ALLOW_ON_TARGET),
     PUSH_ACTIVE_WRITERS(

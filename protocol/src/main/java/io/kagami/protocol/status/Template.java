@@ -31,9 +31,12 @@ final class Template {
         String[] parts = template.split("`", -1);
         for (int i = 0; i < parts.length; i++) {
             String part = parts[i];
-            text.append(i % 2 == 0 ? fillSlots(part, values) : CommandText.fill(part, values, context)
-                    .map(command -> "`" + command.line() + "`")
-                    .orElseGet(() -> CommandText.mention(part)));
+            text.append(
+                    i % 2 == 0
+                            ? fillSlots(part, values)
+                            : CommandText.fill(part, values, context)
+                                    .map(command -> "`" + command.line() + "`")
+                                    .orElseGet(() -> CommandText.mention(part)));
         }
         return text.toString();
     }

@@ -2,10 +2,10 @@ package io.kagami.protocol.status;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.util.stream.IntStream;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class NoticeTest {
@@ -99,7 +99,9 @@ class NoticeTest {
 
     @Test
     void theMirrorThatANoticeNamesPrecedesThatOfTheContext() {
-        assertThat(StatusCode.TOPIC_PUSHED.of("other").text(CommandContext.NONE.withMirror("m").withTopic("t")))
+        assertThat(StatusCode.TOPIC_PUSHED
+                        .of("other")
+                        .text(CommandContext.NONE.withMirror("m").withTopic("t")))
                 .contains("`kagami mirrors push other --topics t --off`");
     }
 

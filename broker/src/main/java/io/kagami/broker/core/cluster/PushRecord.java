@@ -365,7 +365,6 @@ public sealed interface PushRecord extends ClusterRecord {
 
     /** It has no remedy, because the coordinator repeats the step and shows this as the reason of its wait. */
     private static Refusal stale() {
-        return Refusal.of(
-                Errors.INVALID_UPDATE_VERSION, "another command has just changed the topic");
+        return Refusal.of(Errors.INVALID_UPDATE_VERSION, "another command has just changed the topic");
     }
 }

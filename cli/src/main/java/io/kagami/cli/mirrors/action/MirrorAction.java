@@ -1,7 +1,5 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.protocol.status.SuggestedCommand;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.view.Json;
@@ -12,7 +10,9 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.Body;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.SuggestedCommand;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;

@@ -1,7 +1,5 @@
 package io.kagami.cli.mirrors.action;
 
-import java.util.HashMap;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.Shell;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LossTable;
@@ -16,10 +14,12 @@ import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -150,7 +150,8 @@ public record MirrorResult(
         return lines(
                 response.topics().stream().filter(topic -> topic.errorCode() != 0),
                 prefix,
-                (topic, context) -> Stream.of(Wire.sentence(topic.errorCode(), context.complete(topic.errorMessage(), topic.causes()))));
+                (topic, context) -> Stream.of(
+                        Wire.sentence(topic.errorCode(), context.complete(topic.errorMessage(), topic.causes()))));
     }
 
     /** Replaces the notes of a failover when there are too many, because the first few could omit the largest loss. */
@@ -185,10 +186,11 @@ public record MirrorResult(
                 .toList();
     }
 
-    private List<String> lines(Stream<TopicResult> topics, String prefix, BiFunction<TopicResult, CommandContext, Stream<String>> texts) {
+    private List<String> lines(
+            Stream<TopicResult> topics, String prefix, BiFunction<TopicResult, CommandContext, Stream<String>> texts) {
         if (everyTopic) {
-            return topics.flatMap(topic ->
-                            texts.apply(topic, context().withTopic(topic.topic())).map(text -> prefix + topic.topic() + ": " + Printable.text(text)))
+            return topics.flatMap(topic -> texts.apply(topic, context().withTopic(topic.topic()))
+                            .map(text -> prefix + topic.topic() + ": " + Printable.text(text)))
                     .toList();
         }
         TopicNotes notes = new TopicNotes();

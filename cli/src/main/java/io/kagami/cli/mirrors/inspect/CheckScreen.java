@@ -79,7 +79,8 @@ final class CheckScreen {
                     LossFacts.records(loss) + (hasProblems() ? "; the problems below may add to that" : ""));
         }
         LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()).map(ageMs -> orKnown(ageMs, described)));
-        source.ifPresent(state -> answer.fact("Source", Outage.cause(state, screen.context().get())));
+        source.ifPresent(state ->
+                answer.fact("Source", Outage.cause(state, screen.context().get())));
         return withFindings(answer);
     }
 
@@ -96,7 +97,8 @@ final class CheckScreen {
             answer.findings()
                     .add(
                             finding.severity() + kind,
-                            (finding.severity() == Severity.WARNING ? "Warning: " : "Problem: "), finding);
+                            (finding.severity() == Severity.WARNING ? "Warning: " : "Problem: "),
+                            finding);
         }
         return answer;
     }

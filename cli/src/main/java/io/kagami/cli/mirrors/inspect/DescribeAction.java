@@ -160,7 +160,8 @@ public final class DescribeAction extends MirrorAction {
 
     private void printRemarks(MirrorDescription described, Predicate<String> shown) {
         List<String> remarks = new ArrayList<>(MirrorRows.remarks(described, context()));
-        remarks.addAll(new ForwardRows(MirrorRows.only(List.of(described), shown, failed)).remarks(context().withMirror(described.mirror())));
+        remarks.addAll(new ForwardRows(MirrorRows.only(List.of(described), shown, failed))
+                .remarks(context().withMirror(described.mirror())));
         for (String remark : remarks) {
             printNote("Mirror " + described.mirror() + ": " + Printable.text(remark));
         }

@@ -61,7 +61,10 @@ public final class ListAction extends MirrorAction {
             for (MirrorListing listing : mirrors) {
                 MirrorSummary summary = summaries.get(listing.mirror());
                 (summary == null
-                                ? MirrorRows.status(listing.sourceStatus(), listing.health(), context().withMirror(listing.mirror()))
+                                ? MirrorRows.status(
+                                        listing.sourceStatus(),
+                                        listing.health(),
+                                        context().withMirror(listing.mirror()))
                                 : MirrorRows.status(summary.description(), context()))
                         .map(status -> "Mirror " + listing.mirror() + ": " + Printable.text(status))
                         .ifPresent(this::printNote);

@@ -156,8 +156,7 @@ public final class ApplyAction extends MirrorAction {
             // The check of the source repeats the warnings about globs.
             Set<String> warnings = new LinkedHashSet<>(diff.warnings());
             if (!dryRun && !diff.changes().isEmpty()) {
-                warnings.addAll(
-                        SourceReport.of(wire, diff.mirror(), context()).warnings());
+                warnings.addAll(SourceReport.of(wire, diff.mirror(), context()).warnings());
             }
             warnings.forEach(warning -> warn("mirror " + diff.mirror() + ": " + warning));
         }

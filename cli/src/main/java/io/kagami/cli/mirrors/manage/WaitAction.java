@@ -1,6 +1,5 @@
 package io.kagami.cli.mirrors.manage;
 
-import java.util.List;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.MirrorResult;
@@ -14,6 +13,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.CommandText;
+import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -56,7 +56,11 @@ public final class WaitAction extends MirrorAction {
             MirrorResponse result = found.result() != null
                     ? found.result()
                     : new OperationWait(
-                                    mirror, id, this::connect, new OperationView(screen, json, mirror, topic -> true), suggest("wait", List.of(mirror, id), ""))
+                                    mirror,
+                                    id,
+                                    this::connect,
+                                    new OperationView(screen, json, mirror, topic -> true),
+                                    suggest("wait", List.of(mirror, id), ""))
                             .attach(wire);
             boolean plan = found.kind() == MirrorOperation.Kind.PUSH || found.kind() == MirrorOperation.Kind.HANDOVER;
             return (plan ? output.asPlan() : output)

@@ -1,6 +1,5 @@
 package io.kagami.cli.mirrors.report;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.ForwardCells;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.NoticeJson;
@@ -10,6 +9,7 @@ import io.kagami.cli.view.Table;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.CommandContext;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -54,7 +54,8 @@ public final class ForwardRows {
                                 null,
                                 row.topic().notes()))
                         .toList(),
-                "forwarding of ", context);
+                "forwarding of ",
+                context);
     }
 
     List<Map<String, Object>> json() {

@@ -1,7 +1,5 @@
 package io.kagami.cli.mirrors.report;
 
-import java.util.stream.Stream;
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.NoticeJson;
@@ -13,6 +11,7 @@ import io.kagami.protocol.MirrorMessages.MirrorListing;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.CopyState;
 import io.kagami.protocol.status.MirrorHealth;
@@ -31,6 +30,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Mirrors as rows under the operator's columns, and as JSON. */
 public final class MirrorRows {
@@ -161,7 +161,9 @@ public final class MirrorRows {
     }
 
     private static String error(MirrorPartitionDescription p, CommandContext context) {
-        return context.complete(p.errorMessage(), Stream.concat(Stream.ofNullable(p.error()), p.notes().stream()).toList());
+        return context.complete(
+                p.errorMessage(),
+                Stream.concat(Stream.ofNullable(p.error()), p.notes().stream()).toList());
     }
 
     public static List<Map<String, Object>> listJson(List<MirrorListing> mirrors) {
@@ -297,8 +299,8 @@ public final class MirrorRows {
                     .forEach(note -> remarks.add("sync of " + sync.name() + ": " + oneLine(note)));
         }
         ledgerEntries(mirror)
-                .ifPresent(text -> remarks.add(
-                        text + "; run `" + CommandText.of("kagami ledger --mirror NAME", context) + "`"));
+                .ifPresent(text ->
+                        remarks.add(text + "; run `" + CommandText.of("kagami ledger --mirror NAME", context) + "`"));
         return remarks;
     }
 
@@ -324,7 +326,9 @@ public final class MirrorRows {
         if (health == null) {
             return Optional.ofNullable(text);
         }
-        return health.isHealthy() ? Optional.empty() : Optional.ofNullable(health.hasCommand() ? health.text(context) : text);
+        return health.isHealthy()
+                ? Optional.empty()
+                : Optional.ofNullable(health.hasCommand() ? health.text(context) : text);
     }
 
     /** The differences and warnings that the mirror's status does not name already; all notes if they have no codes. */

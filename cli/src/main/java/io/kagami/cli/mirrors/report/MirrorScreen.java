@@ -79,7 +79,9 @@ public final class MirrorScreen {
             if (outage) {
                 answer.verdict(Outage.verdict(health.source()));
             }
-            answer.fact("Source", Outage.cause(health.source(), screen.context().get().withMirror(mirror.mirror())));
+            answer.fact(
+                    "Source",
+                    Outage.cause(health.source(), screen.context().get().withMirror(mirror.mirror())));
         }
         if (Outage.lacksQuorum(health.notes())) {
             answer.verdict(Outage.NO_QUORUM);
@@ -99,9 +101,12 @@ public final class MirrorScreen {
         for (TopicSummary topic : topics) {
             topic.failures().stream()
                     .filter(partition -> partition.error() != null)
-                    .forEach(partition -> findings.addAbout(topic.name() + "-" + partition.partition(), topic.name(), partition.error()));
+                    .forEach(partition -> findings.addAbout(
+                            topic.name() + "-" + partition.partition(), topic.name(), partition.error()));
             if (topic.role() == TopicSummary.Role.PUSHED) {
-                topic.notices().forEach(note -> findings.addAbout(topic.name() + "-" + note.partition(), topic.name(), note.notice()));
+                topic.notices()
+                        .forEach(note ->
+                                findings.addAbout(topic.name() + "-" + note.partition(), topic.name(), note.notice()));
             }
         }
         Stream.concat(health.notes().stream(), health.held().stream())

@@ -1,9 +1,9 @@
 package io.kagami.cli.mirrors.report;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -1,6 +1,5 @@
 package io.kagami.cli.mirrors.report;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Numbers;
@@ -10,6 +9,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CopyState;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
@@ -92,7 +92,8 @@ public final class PushRows {
                                 null,
                                 row.partition().notes()))
                         .toList(),
-                "push of ", context.withMirror(null)));
+                "push of ",
+                context.withMirror(null)));
         failed().flatMap(row -> Optional.ofNullable(row.partition().error())
                         .flatMap(Notice::remedy)
                         .map(remedy -> remedy.command(row.in(context)))

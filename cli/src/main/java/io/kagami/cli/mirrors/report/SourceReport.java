@@ -1,6 +1,5 @@
 package io.kagami.cli.mirrors.report;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.view.NoticeJson;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Refused;
@@ -10,6 +9,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.StatusCode;

@@ -2,7 +2,6 @@ package io.kagami.cli.mirrors.report;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.protocol.status.CommandContext;
 import io.kagami.cli.Described;
 import io.kagami.cli.ledger.LedgerRows;
 import io.kagami.cli.view.Json;
@@ -11,6 +10,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorLeftOut;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.CommandContext;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,5 @@
 package io.kagami.mirror.coordinator.push;
 
-import org.apache.kafka.common.protocol.Errors;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -13,6 +12,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The result of a command for one pushed topic. */
 final class PushResults {
