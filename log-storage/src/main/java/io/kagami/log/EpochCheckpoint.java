@@ -1,5 +1,6 @@
 package io.kagami.log;
 
+import io.kagami.log.core.EpochHistory;
 import io.kagami.log.disk.CheckedText;
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
@@ -25,6 +26,20 @@ final class EpochCheckpoint {
         Optional<List<String>> copied =
                 Checkpoint.readText(disk, Checkpoint.copyOf(file)).flatMap(Checkpoint::parseTable);
         return copied.isPresent() ? copied : Checkpoint.readTable(disk, file);
+    }
+
+    /** Empty if an entry is malformed or out of order. */
+    static Optional<EpochHistory> parse(List<String> entries) {
+        EpochHistory history = EpochHistory.EMPTY;
+        try {
+            for (String entry : entries) {
+                String[] fields = entry.split(" ");
+                history = history.assign(Integer.parseInt(fields[0]), Long.parseLong(fields[1]));
+            }
+        } catch (NumberFormatException | ArrayIndexOutOfBoundsException corrupt) {
+            return Optional.empty();
+        }
+        return history.entries().size() == entries.size() ? Optional.of(history) : Optional.empty();
     }
 
     /** Writes nothing if both files are current. */

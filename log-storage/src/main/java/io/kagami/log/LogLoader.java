@@ -534,16 +534,9 @@ final class LogLoader implements SegmentLoad.Sink {
         if (lines.isEmpty()) {
             return Optional.empty();
         }
-        EpochHistory history = EpochHistory.EMPTY;
-        try {
-            for (String line : lines.get()) {
-                String[] fields = line.split(" ");
-                history = history.assign(Integer.parseInt(fields[0]), Long.parseLong(fields[1]));
-            }
-        } catch (NumberFormatException | ArrayIndexOutOfBoundsException corrupt) {
-            history = EpochHistory.EMPTY;
-        }
-        boolean right = history.entries().size() == lines.get().size();
+        Optional<EpochHistory> parsed = EpochCheckpoint.parse(lines.get());
+        EpochHistory history = parsed.orElse(EpochHistory.EMPTY);
+        boolean right = parsed.isPresent();
         // Kafka writes down an epoch when it begins, perhaps without a batch; only that of an emptied log is its last
         // one
         history = history.truncateFromStart(start).truncateFromEnd(end > start ? end : end + 1);

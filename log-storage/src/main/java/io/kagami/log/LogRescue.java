@@ -7,9 +7,9 @@ import io.kagami.log.core.EpochHistory;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
+import io.kagami.log.repair.EpochOrder;
 import io.kagami.log.repair.LostOutcomes;
 import io.kagami.log.repair.Patch;
-import io.kagami.log.repair.RaisedEpochs;
 import io.kagami.log.repair.Refill;
 import io.kagami.log.repair.Staging;
 import io.kagami.log.repair.Survey;
@@ -87,7 +87,7 @@ final class LogRescue {
         for (long base : bases) {
             long next = Optional.ofNullable(bases.higher(base)).orElse(Long.MAX_VALUE);
             boolean last = next == Long.MAX_VALUE;
-            long end = rescue(base, next);
+            long end = rescue(base, next, bases.tailSet(base, false));
             boolean contiguous =
                     before.forbidsGap(disk, directory, end, next) && !(end == base && next - end > LogLoader.FAR);
             if ((last || contiguous) && end < Math.min(next, knownEnd)) {
@@ -100,7 +100,7 @@ final class LogRescue {
     }
 
     /** Returns the end offset of the segment. */
-    private long rescue(long base, long next) throws IOException, Pace.Stopped {
+    private long rescue(long base, long next, NavigableSet<Long> later) throws IOException, Pace.Stopped {
         Path path = FileNames.of(directory, base, FileNames.LOG);
         Optional<SegmentChecksum> checksum = SegmentChecksum.read(disk, directory, base);
         try (DiskFile file = disk.openReadOnly(path, false)) {
@@ -128,9 +128,9 @@ final class LogRescue {
                 return survey.nextOffset();
             }
             if (checksum.isPresent() && survey.has(Kind.DAMAGED)) {
-                RaisedEpochs raised = new RaisedEpochs(epochs.lastEpoch());
-                survey(file, size, base, next, true, raised);
-                for (HeaderCorrection correction : raised.corrections()) {
+                EpochOrder order = new EpochOrder(epochs.lastEpoch());
+                survey(file, size, base, next, true, order);
+                for (HeaderCorrection correction : order.finish(epochAfter(later))) {
                     correction.apply(disk, path);
                 }
             }
@@ -142,6 +142,30 @@ final class LogRescue {
             patch(file::read, base, parts, next == Long.MAX_VALUE);
             return parts.isEmpty() ? base : parts.get(parts.size() - 1).endOffset();
         }
+    }
+
+    /** The epoch of the first valid batch in these segments. Without one, it is the log's last epoch, or -1 if that is unknown. */
+    private int epochAfter(NavigableSet<Long> bases) throws IOException, Pace.Stopped {
+        List<Integer> first = new ArrayList<>(1);
+        for (long base : bases) {
+            try (DiskFile file = disk.openReadOnly(FileNames.of(directory, base, FileNames.LOG), false)) {
+                survey(file, file.size(), base, Long.MAX_VALUE, true, batch -> {
+                    if (first.isEmpty()) {
+                        first.add(BatchHeader.leaderEpoch(batch.header(), batch.at()));
+                    }
+                });
+            }
+            if (!first.isEmpty()) {
+                return first.get(0);
+            }
+        }
+        // Only a clean shutdown writes the checkpoint, so after a crash it may lack the latest epochs.
+        return before.clean()
+                ? EpochCheckpoint.read(disk, directory)
+                        .flatMap(EpochCheckpoint::parse)
+                        .map(EpochHistory::lastEpoch)
+                        .orElse(-1)
+                : -1;
     }
 
     private Survey survey(DiskFile file, long size, long base, long next, boolean checkCrc)

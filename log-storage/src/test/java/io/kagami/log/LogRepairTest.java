@@ -8,6 +8,7 @@ import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Keyed;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.clean.PlainRewriter;
+import io.kagami.log.core.BatchHeader;
 import io.kagami.log.repair.Donor;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class LogRepairTest {
@@ -26,8 +28,10 @@ class LogRepairTest {
     private static final LogOptions COMPACTED =
             PLAIN.with(new LogOptions.Compaction(true, 1_000, 0, Long.MAX_VALUE, 0.01));
     private static final int BASE_OFFSET = 6;
+    /** Damage to it keeps the digest from correcting another header of the segment. */
+    private static final int LENGTH = 11;
+
     private static final int LEADER_EPOCH = 15;
-    private static final int MAGIC = 16;
     private static final int RECORD = 70;
 
     @TempDir
@@ -126,10 +130,70 @@ class LogRepairTest {
         damaged.log().force();
         damaged.directory().checkpoint();
         damaged.flip(5, LEADER_EPOCH);
-        damaged.flip(6, MAGIC);
+        damaged.flip(6, LENGTH);
         damaged.crashAndStart();
 
         assertThat(damaged.view().lastEpoch()).isEqualTo(2);
+        damaged.repair(intact);
+        assertThat(CompactedView.batches(damaged.view())).isEqualTo(CompactedView.batches(intact.view()));
+    }
+
+    /** The second segment has the offsets 4 to 7. A flip raises epoch 2 and lowers epoch 3. */
+    @ParameterizedTest
+    @CsvSource({
+        "2, 7, 5, false", // the segment's last batch
+        "2, 6, 7, false", // its last valid batch
+        "2, 7, 8 5, false", // the next segment begins with damage
+        "2, 7, 11 10 9 8 5, false", // the next segment has no valid batch
+        "2, 19, 17, true", // the log's last batch
+        "3, 5, 6, false",
+        "3, 7, 5, false",
+        "3, 19, 17, true"
+    })
+    void aChangedEpochAnywhereInADamagedSegmentIsCorrectedAtAStart(int epoch, int changed, String broken, boolean clean)
+            throws Exception {
+        RepairedLog intact = replica(PLAIN, epoch);
+        RepairedLog damaged = replica(PLAIN, epoch);
+        damaged.log().force();
+        damaged.directory().checkpoint();
+        damaged.flip(changed, LEADER_EPOCH);
+        for (String offset : broken.split(" ")) {
+            damaged.flip(Long.parseLong(offset), LENGTH);
+        }
+        if (clean) {
+            damaged.directory().close();
+            damaged.start();
+        } else {
+            damaged.crashAndStart();
+        }
+
+        try (LogSlice slice =
+                damaged.view().readForRepair(changed, changed + 1, 1).orElseThrow()) {
+            assertThat(BatchHeader.leaderEpoch(slice.read(), 0)).isEqualTo(epoch);
+        }
+        assertThat(damaged.view().lastEpoch()).isEqualTo(epoch);
+        damaged.repair(intact);
+        assertThat(damaged.view().damage()).isEmpty();
+        assertThat(CompactedView.batches(damaged.view())).isEqualTo(CompactedView.batches(intact.view()));
+    }
+
+    @Test
+    void anEpochThatBeganAfterTheLastCleanShutdownIsKept() throws Exception {
+        RepairedLog intact = new RepairedLog(temp.resolve("intact"), PLAIN);
+        RepairedLog damaged = new RepairedLog(temp.resolve("damaged"), PLAIN);
+        replicas.addAll(List.of(intact, damaged));
+        for (RepairedLog replica : replicas) {
+            append(replica, 19, 2);
+            replica.directory().close();
+            replica.start();
+            append(replica, 1, 3);
+        }
+        damaged.log().force();
+        damaged.directory().checkpoint();
+        damaged.flip(17, LENGTH);
+        damaged.crashAndStart();
+
+        assertThat(damaged.view().lastEpoch()).isEqualTo(3);
         damaged.repair(intact);
         assertThat(CompactedView.batches(damaged.view())).isEqualTo(CompactedView.batches(intact.view()));
     }
