@@ -257,6 +257,22 @@ class MirrorSubcommandsTest {
     }
 
     @Test
+    void theTotalOfAReceiptFollowsFromItsRows() {
+        String receipt =
+                """
+                {"topic":"t#","stoppedAtMs":#000,
+                 "partitions":[{"recordsBehind":2,"msBehind":1000,"sourceEndAgeMs":0}]}""";
+        List<String> receipts = IntStream.of(10, 50, 103)
+                .mapToObj(i -> receipt.replace("#", String.valueOf(i)))
+                .toList();
+        shell.cluster.answers.put(
+                PrivateApi.READ_MIRROR_LEDGER, new ReadMirrorLedgerResponse((short) 0, null, receipts, -1, List.of()));
+        shell.live = true;
+        assertThat(run("receipt m --verbose")).as(shell::err).isZero();
+        assertThat(shell.out()).containsPattern("(?m)^\\(.*\\) +6 +1 +0$").contains("1970-01-01T00:00:09Z");
+    }
+
+    @Test
     void aReceiptShowsAnUnknownLossAsUnknown() {
         String receipt =
                 """

@@ -80,7 +80,11 @@ record LossSummary(String headline, String detail, Severity severity, String com
                 count + " failed over " + (first.equals(last) ? "at " : "between " + first + " and ") + last + "."
                         + (loss.drained() && loss.exact()
                                 ? ""
-                                : evidence(loss, "before the failover ended")
+                                : evidence(
+                                                loss,
+                                                first.equals(last)
+                                                        ? "before the failover"
+                                                        : "or less before each topic's failover")
                                         + " Later writes to the source are not counted.")
                         + (loss.aborted() == 0 ? "" : " Open transactions were aborted."),
                 loss.exact() && loss.records() == 0 && loss.aborted() == 0 && !written ? Severity.OK : Severity.WARNING,

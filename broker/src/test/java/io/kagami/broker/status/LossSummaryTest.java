@@ -56,6 +56,16 @@ class LossSummaryTest {
     }
 
     @Test
+    void theTimeBetweenTwoFailoversIsNoLoss() {
+        Topic early = new Topic("STOPPED", new FailoverLoss(10_000, false, 0, false, 1_000, 0));
+        Topic late = new Topic("STOPPED", new FailoverLoss(103_000, false, 0, false, 2_000, 0));
+
+        assertThat(status(DEAD, early, late).losses())
+                .extracting(LossSummary::headline)
+                .containsExactly("The failover lost at most the last 2 s of writes");
+    }
+
+    @Test
     void aDeadSourceHasALastContactAndNoSyncIsOk() {
         MirrorStatus status = status(DEAD, new Topic("MIRRORING", new FailoverLoss(-1, false, 3, false, 40_000, 0)));
 

@@ -37,7 +37,8 @@ public final class LossFacts {
         boolean later = loss.exact() && !loss.drained();
         answer.fact("Records lost", records(loss) + (later ? "; later writes to the source are not counted" : ""));
         if (!loss.exact() || loss.records() > 0) {
-            loss.missingSince().ifPresent(time -> answer.fact("Loss begins", "no earlier than " + time));
+            FailoverLoss.missingSince(byTopic.values())
+                    .ifPresent(time -> answer.fact("Loss begins", "no earlier than " + time));
         }
         if (byTopic.size() > 1 && loss.records() > 0) {
             answer.fact(

@@ -37,7 +37,7 @@ public final class LossTable {
         if (byTopic.size() > TOPICS_MAX) {
             lines.add("... and " + Numbers.of(byTopic.size() - TOPICS_MAX, "more topic") + "; --json lists all");
         }
-        total.missingSince()
+        FailoverLoss.missingSince(byTopic.values())
                 .ifPresent(time -> lines.add("The failover can have lost only records written since " + time + "."));
         if (!total.exact()) {
             lines.add("A + or ? means that the source may have had more records.");

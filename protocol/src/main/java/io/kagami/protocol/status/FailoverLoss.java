@@ -2,6 +2,8 @@ package io.kagami.protocol.status;
 
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -36,31 +38,35 @@ public record FailoverLoss(long stoppedAtMs, boolean drained, long records, bool
         return new FailoverLoss(stoppedAtMs, drained, Math.max(0, recordsBehind), exact, msBehind, aborted);
     }
 
-    /** The loss of both partitions or topics together. Its window ends at the later failover, and covers both windows. */
+    /** The loss of both partitions or topics together. It has the later time and the longer window; each window ends at its own failover. */
     public FailoverLoss plus(FailoverLoss other) {
-        long lastMs = Math.max(stoppedAtMs, other.stoppedAtMs);
         return new FailoverLoss(
-                lastMs,
+                Math.max(stoppedAtMs, other.stoppedAtMs),
                 drained && other.drained,
                 records + Math.min(other.records, Long.MAX_VALUE - records),
                 exact && other.exact,
-                windowMs < 0 || other.windowMs < 0 ? -1 : Math.max(windowUntil(lastMs), other.windowUntil(lastMs)),
+                windowMs < 0 || other.windowMs < 0 ? -1 : Math.max(windowMs, other.windowMs),
                 aborted + other.aborted);
-    }
-
-    /** A complete drain has lost nothing, so it does not extend the window of a later failover. */
-    private long windowUntil(long endMs) {
-        return stoppedAtMs < 0 || isCompleteDrain() ? windowMs : windowMs + endMs - stoppedAtMs;
     }
 
     private boolean isCompleteDrain() {
         return drained && exact && records == 0;
     }
 
-    /** The time from which records can be missing; empty before the failover, after a complete drain, or if unknown. */
-    public Optional<Instant> missingSince() {
-        return stoppedAtMs < 0 || windowMs < 0 || isCompleteDrain()
-                ? Optional.empty()
-                : Optional.of(Instant.ofEpochMilli(stoppedAtMs - windowMs).truncatedTo(ChronoUnit.SECONDS));
+    /**
+     * The time from which records can be missing; empty before the failover, after complete drains, or if unknown.
+     *
+     * @param byTopic not their total, because the topics may have failed over at different times
+     */
+    public static Optional<Instant> missingSince(Collection<FailoverLoss> byTopic) {
+        List<FailoverLoss> losses =
+                byTopic.stream().filter(loss -> !loss.isCompleteDrain()).toList();
+        if (losses.stream().anyMatch(loss -> loss.stoppedAtMs < 0 || loss.windowMs < 0)) {
+            return Optional.empty();
+        }
+        return losses.stream()
+                .map(loss ->
+                        Instant.ofEpochMilli(loss.stoppedAtMs - loss.windowMs).truncatedTo(ChronoUnit.SECONDS))
+                .min(Instant::compareTo);
     }
 }

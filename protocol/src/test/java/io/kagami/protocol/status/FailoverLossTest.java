@@ -3,6 +3,7 @@ package io.kagami.protocol.status;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class FailoverLossTest {
@@ -11,17 +12,17 @@ class FailoverLossTest {
     private static final FailoverLoss DRAINED = new FailoverLoss(10_000, true, 0, true, 0, 0);
 
     @Test
-    void theTotalCoversThePeriodsOfTopicsThatStoppedAtDifferentTimes() {
+    void topicsThatStoppedAtDifferentTimesHaveTheLongestWindowAndTheEarliestBeginning() {
         assertThat(EARLY.plus(LATE))
                 .isEqualTo(LATE.plus(EARLY))
-                .isEqualTo(new FailoverLoss(160_000, false, 7, false, 65_500, 1));
-        assertThat(EARLY.plus(LATE).missingSince()).contains(Instant.ofEpochSecond(94));
+                .isEqualTo(new FailoverLoss(160_000, false, 7, false, 9_000, 1));
+        assertThat(FailoverLoss.missingSince(List.of(EARLY, LATE))).contains(Instant.ofEpochSecond(94));
     }
 
     @Test
     void aCompleteDrainDoesNotExtendThePeriod() {
-        assertThat(DRAINED.missingSince()).isEmpty();
-        assertThat(DRAINED.plus(LATE).missingSince()).contains(Instant.ofEpochSecond(151));
+        assertThat(FailoverLoss.missingSince(List.of(DRAINED))).isEmpty();
+        assertThat(FailoverLoss.missingSince(List.of(DRAINED, LATE))).contains(Instant.ofEpochSecond(151));
     }
 
     @Test
@@ -29,11 +30,13 @@ class FailoverLossTest {
         FailoverLoss total =
                 new FailoverLoss(-1, false, 0, true, 300, 0).plus(new FailoverLoss(-1, false, 0, true, 700, 0));
         assertThat(total.windowMs()).isEqualTo(700);
-        assertThat(total.missingSince()).isEmpty();
+        assertThat(FailoverLoss.missingSince(List.of(total))).isEmpty();
     }
 
     @Test
     void oneUnknownPeriodMakesTheTotalUnknown() {
-        assertThat(EARLY.plus(FailoverLoss.UNKNOWN).missingSince()).isEmpty();
+        assertThat(EARLY.plus(FailoverLoss.UNKNOWN).windowMs()).isEqualTo(-1);
+        assertThat(FailoverLoss.missingSince(List.of(EARLY, FailoverLoss.UNKNOWN)))
+                .isEmpty();
     }
 }
