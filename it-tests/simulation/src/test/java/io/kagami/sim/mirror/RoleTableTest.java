@@ -9,6 +9,7 @@ import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.world.World;
 import java.util.EnumSet;
@@ -16,6 +17,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -128,6 +130,25 @@ class RoleTableTest {
         });
         assertThat(changing).isNotEmpty();
         changing.forEach(command -> simulate(role, site -> site.check(command)));
+    }
+
+    @Test
+    void aRestoreByPatternSkipsAPushedTopic() {
+        simulate(Resting.PUSHED, site -> {
+            site.source.create("drilled", 1).partitions.forEach(site.source::produce);
+            ok(site.mirror.operator.start("drilled"));
+            site.mirror.run(5_000);
+            ok(site.mirror.operator.stop("drilled"));
+            TopicRole before = site.role();
+
+            for (Permit[] options : List.of(new Permit[] {Permit.DRY_RUN}, new Permit[0])) {
+                MirrorResponse response = ok(site.mirror.operator.restore("all", options));
+                assertThat(response.topics()).extracting(TopicResult::topic).containsExactly("drilled");
+                assertThat(TargetWorld.codes(response.notices())).contains(StatusCode.TOPIC_PUSHED);
+            }
+            assertThat(site.role()).isEqualTo(before);
+            assertThat(site.mirror.topic("drilled").role().isMirrored()).isTrue();
+        });
     }
 
     @ParameterizedTest

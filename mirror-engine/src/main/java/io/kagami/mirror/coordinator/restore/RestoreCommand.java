@@ -26,6 +26,7 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -90,21 +91,27 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
             }
         }
         int matched = selection.refused().size();
+        Map<Notice, List<String>> pushed = new LinkedHashMap<>();
         for (LocalTopic topic : selection.topics()) {
             Verdict verdict = mirror.decide(topic, Command.RESTORE);
-            if (verdict.isRefused()) {
+            boolean named = request.topics().contains(topic.name());
+            if (verdict.isRefused() && verdict.cause().is(StatusCode.TOPIC_PUSHED) && !named) {
+                pushed.computeIfAbsent(verdict.cause(), cause -> new ArrayList<>())
+                        .add(topic.name());
+            } else if (verdict.isRefused()) {
                 operation.add(TopicResults.refused(topic.name(), verdict.cause()));
             } else if (verdict.proceeds() && topic.role().isMirrored()) {
                 unfinished.put(topic.name(), new ArrayList<>());
             } else if (verdict.proceeds()) {
                 toStart.add(topic.name());
-            } else if (request.topics().contains(topic.name()) || operation.precedes(topic)) {
+            } else if (named || operation.precedes(topic)) {
                 operation.add(TopicResult.of(topic.name(), Errors.NONE, StatusCode.NOTHING_TO_RESTORE.of()));
             } else {
                 continue;
             }
             matched++;
         }
+        pushed.forEach((cause, names) -> operation.warn(cause.with(Notice.SUBJECTS, Texts.some(names))));
         if (matched == 0) {
             operation.warn("no selected topic has failed over, so there is nothing to restore");
         }
