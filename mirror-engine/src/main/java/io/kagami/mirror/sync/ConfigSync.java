@@ -125,10 +125,9 @@ public final class ConfigSync {
     }
 
     /** What the last round could not do for these topics. */
-    List<String> problems(Collection<String> topics) {
+    List<Problem> problems(Collection<String> topics) {
         return Stream.concat(topics.stream().distinct().map(Optional::of), Stream.of(Optional.<String>empty()))
                 .flatMap(topic -> problems.getOrDefault(topic, List.of()).stream())
-                .map(Problem::toString)
                 .toList();
     }
 

@@ -149,9 +149,11 @@ public final class FailoverChanges {
             // A mirror may run without the right to read configs. The result of the restore names that.
             topics.stream()
                     .filter(topic -> !configs.sourceConfigs().isDenied(topic))
-                    .forEach(topic -> configs.problems(List.of(topic)).forEach(text -> problems.put(topic, text)));
+                    .forEach(topic -> configs.problems(List.of(topic))
+                            .forEach(problem -> problems.put(topic, problem.toString())));
             groupRounds.now(() -> {
-                topics.forEach(topic -> groups.problems(List.of(topic)).forEach(text -> problems.put(topic, text)));
+                topics.forEach(
+                        topic -> groups.problems().of(List.of(topic)).forEach(text -> problems.put(topic, text)));
                 List<String> inSync = topics.stream()
                         .filter(topic -> !problems.containsKey(topic))
                         .toList();

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /** What one round of the group sync could not do, by topic. */
 final class GroupProblems {
@@ -38,17 +39,28 @@ final class GroupProblems {
     }
 
     List<String> of(Collection<String> topics) {
-        Set<String> texts = new LinkedHashSet<>(general);
-        for (String topic : topics) {
-            failed.getOrDefault(topic, Set.of()).forEach(text -> add(texts, text));
-            postponed.getOrDefault(topic, Set.of()).forEach(text -> add(texts, text));
-        }
+        return Stream.concat(failures(topics).stream(), postponed(topics).stream())
+                .toList();
+    }
+
+    List<String> failures(Collection<String> topics) {
+        return collect(general, failed, topics);
+    }
+
+    List<String> postponed(Collection<String> topics) {
+        return collect(Set.of(), postponed, topics);
+    }
+
+    private static List<String> collect(
+            Set<String> first, Map<String, Set<String>> byTopic, Collection<String> topics) {
+        Set<String> texts = new LinkedHashSet<>(first);
+        topics.forEach(topic -> byTopic.getOrDefault(topic, Set.of()).forEach(text -> add(texts, text)));
         return List.copyOf(texts);
     }
 
     /** Null if nothing failed. */
     String error() {
-        List<String> texts = of(failed.keySet());
+        List<String> texts = failures(failed.keySet());
         return texts.isEmpty() ? null : String.join("; ", texts);
     }
 }

@@ -163,9 +163,9 @@ final class GroupSync {
         }
     }
 
-    /** What the last round could not do for these topics. */
-    List<String> problems(Collection<String> topics) {
-        return lastProblems.of(topics);
+    /** What the last round could not do. */
+    GroupProblems problems() {
+        return lastProblems;
     }
 
     /** Selected groups that cannot continue on the destination as they are. They may consume any topic. */

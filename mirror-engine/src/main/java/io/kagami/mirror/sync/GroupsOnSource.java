@@ -22,6 +22,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Tells which synced groups still consume a topic on the source. Callers share a recent read. Used on the mirror's loop only. */
@@ -43,6 +44,8 @@ final class GroupsOnSource {
     private enum Use {
         NONE,
         ACTIVE,
+        /** It has no members, but its offsets have advanced recently. */
+        COMMITTING,
         UNDECIDED,
         UNCONFIRMED
     }
@@ -169,9 +172,13 @@ final class GroupsOnSource {
             result.put(
                     topic,
                     new SourceReaders(
-                            uses.getOrDefault(Use.ACTIVE, List.of()),
+                            Stream.of(Use.ACTIVE, Use.COMMITTING)
+                                    .flatMap(use -> uses.getOrDefault(use, List.of()).stream())
+                                    .sorted()
+                                    .toList(),
                             uses.getOrDefault(Use.UNDECIDED, List.of()),
-                            uses.getOrDefault(Use.UNCONFIRMED, List.of())));
+                            uses.getOrDefault(Use.UNCONFIRMED, List.of()),
+                            uses.containsKey(Use.ACTIVE)));
         }
         return result;
     }
@@ -197,13 +204,15 @@ final class GroupsOnSource {
             syncSoon.run();
         }
         if (commits.isAdvancing(topic, group, emptySinceMs.get(group))) {
-            return Use.ACTIVE;
+            return Use.COMMITTING;
         }
         return moves.hasArrived(group, topic) ? Use.NONE : watch(topic, group, Use.NONE);
     }
 
     private Use standaloneUse(String topic, String group) {
-        return commits.isAdvancing(topic, group, Long.MIN_VALUE) ? Use.ACTIVE : watch(topic, group, Use.UNCONFIRMED);
+        return commits.isAdvancing(topic, group, Long.MIN_VALUE)
+                ? Use.COMMITTING
+                : watch(topic, group, Use.UNCONFIRMED);
     }
 
     private Use watch(String topic, String group, Use whenQuiet) {

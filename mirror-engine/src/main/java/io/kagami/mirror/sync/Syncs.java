@@ -123,12 +123,11 @@ public final class Syncs {
         receiptOffsets.read(topic, done);
     }
 
-    /** The age of the topics' oldest group offsets; -1 if it is unknown, null if there is no topic or no group is selected. */
-    public Long offsetsAgeMs(Collection<String> topics) {
-        return offsetsAgeMs(topics, topic -> -1);
-    }
-
-    /** @param earlierAgeMs for a topic that this coordinator has not synced */
+    /**
+     * The age of the topics' oldest group offsets; -1 if it is unknown, null if there is no topic or no group is selected.
+     *
+     * @param earlierAgeMs for a topic that this coordinator has not synced
+     */
     public Long offsetsAgeMs(Collection<String> topics, ToLongFunction<String> earlierAgeMs) {
         if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
             return null;
@@ -234,12 +233,12 @@ public final class Syncs {
     }
 
     /** One whole round of each, with stable group offsets; {@code done} gets what they could not do for these topics. */
-    public void now(Collection<String> topics, Consumer<List<String>> done) {
+    public void now(Collection<String> topics, Consumer<List<Notice>> done) {
         acls.now(() -> configs.now(() -> {
             drainsWaiting++;
             groups.now(() -> {
                 drainsWaiting--;
-                List<String> problems = problems(topics);
+                List<Notice> problems = problems(topics);
                 groupConfigs.now(() -> done.accept(problems));
             });
         }));
@@ -256,9 +255,7 @@ public final class Syncs {
 
     private List<MirrorFinding> findings(List<String> topics) {
         List<MirrorFinding> findings = new ArrayList<>();
-        problems(topics)
-                .forEach(text ->
-                        add(findings, Severity.UNKNOWN, FindingKind.SYNC, List.of(StatusCode.SYNC_FAILED.of(text))));
+        add(findings, Severity.UNKNOWN, FindingKind.SYNC, problems(topics));
         List<String> known = topics.stream().filter(configSync::isKnown).toList();
         Map<Boolean, List<Notice>> expected = configSync.differences(known, Integer.MAX_VALUE).stream()
                 .collect(Collectors.partitioningBy(this::isExpected));
@@ -307,28 +304,18 @@ public final class Syncs {
         notices.forEach(notice -> findings.add(kind.of(severity, notice)));
     }
 
-    /** What the last rounds could not do for these topics. */
-    public List<String> problems(Collection<String> topics) {
-        List<String> problems = new ArrayList<>();
-        configSync.problems(topics).forEach(text -> problems.add("configs: " + text));
-        groupSync.problems(topics).forEach(text -> problems.add("groups: " + text));
-        acls.problem().ifPresent(text -> problems.add("acls: " + text));
+    /** What the last rounds could not do for these topics, as {@code SYNC_FAILED} or {@code SYNC_POSTPONED}. */
+    public List<Notice> problems(Collection<String> topics) {
+        List<Notice> problems = new ArrayList<>();
+        configSync
+                .problems(topics)
+                .forEach(problem -> problems.add((problem.absent() ? StatusCode.SYNC_POSTPONED : StatusCode.SYNC_FAILED)
+                        .of("configs: " + problem)));
+        GroupProblems ofGroups = groupSync.problems();
+        ofGroups.failures(topics).forEach(text -> problems.add(StatusCode.SYNC_FAILED.of("groups: " + text)));
+        ofGroups.postponed(topics).forEach(text -> problems.add(StatusCode.SYNC_POSTPONED.of("groups: " + text)));
+        acls.problem().ifPresent(text -> problems.add(StatusCode.SYNC_FAILED.of("acls: " + text)));
         return problems;
-    }
-
-    /** The topic's {@link #problems} in those syncs whose last round has failed, rather than postponed some work. */
-    public List<String> failures(String topic) {
-        List<String> failures = new ArrayList<>();
-        if (configs.last().error() != null) {
-            failures.addAll(configSync.problems(List.of(topic)));
-        }
-        if (groups.last().error() != null) {
-            failures.addAll(groupSync.problems(List.of(topic)));
-        }
-        if (acls.timer().last().error() != null) {
-            acls.problem().ifPresent(failures::add);
-        }
-        return failures;
     }
 
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */

@@ -433,6 +433,8 @@ public enum StatusCode {
             "the topic cannot be drained because mirroring has failed for partition {partitions}",
             Remedy.RECOVER_OR_STOP),
     DRAIN_BLOCKED("a drain would time out unless this changes: {reason}"),
+    DRAIN_AWAITS_QUIET(
+            "a drain would wait until applications have not used the source for {seconds} s; the preview cannot tell whether they have stopped"),
     NOT_DRAINED("the topic was not drained within {seconds} s and is still mirrored: {reason}", Remedy.DRAIN_AGAIN),
     DRAIN_NO_METADATA("the source returned no metadata for the topic ({error})"),
     DRAIN_PARTITIONS_DIFFER("the source has {sourcePartitions} partitions and the destination {partitions}"),

@@ -78,7 +78,7 @@ final class CheckScreen {
                     "Records at risk",
                     LossFacts.records(loss) + (hasProblems() ? "; the problems below may add to that" : ""));
         }
-        LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()).map(ageMs -> orKnown(ageMs, described)));
+        LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()));
         source.ifPresent(state -> answer.fact("Source", Outage.cause(state)));
         return withFindings(answer);
     }
@@ -100,15 +100,5 @@ final class CheckScreen {
                             (finding.severity() == Severity.WARNING ? "Warning: " : "Problem: ") + finding.text());
         }
         return answer;
-    }
-
-    /** The check counts only the syncs of the current coordinator. The description also has those of its predecessors, as a receipt does. */
-    private static long orKnown(long ageMs, Optional<MirrorDescription> described) {
-        return ageMs >= 0
-                ? ageMs
-                : described
-                        .map(MirrorDescription::health)
-                        .map(MirrorHealth::offsetsAgeMs)
-                        .orElse(ageMs);
     }
 }

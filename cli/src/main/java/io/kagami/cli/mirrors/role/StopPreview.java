@@ -88,7 +88,10 @@ final class StopPreview {
             return "A drain cannot finish without the source; a failover can.";
         }
         return blocked.isEmpty()
-                ? "A drain is possible" + scope + "."
+                ? "A drain is possible" + scope
+                        + (having(StatusCode.DRAIN_AWAITS_QUIET).isEmpty()
+                                ? "."
+                                : " if the applications have left the source.")
                 : "The drain is blocked for " + ChangeScreen.counted(blocked);
     }
 

@@ -2,6 +2,7 @@ package io.kagami.sim.forward;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+import static io.kagami.sim.mirror.TargetWorld.codes;
 import static io.kagami.sim.mirror.TargetWorld.refusal;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -145,6 +146,27 @@ class SwitchTest {
 
             direct.stop();
             world.drain();
+        });
+    }
+
+    @Test
+    void aPreviewClaimsATimeoutOnlyWhileADirectWriterRuns() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            world.newProducer(Producer.Kind.JAVA);
+            DirectWriter direct = new DirectWriter(world, 77);
+            direct.start();
+            world.mirror.run(5_000);
+            assertThat(codes(ok(world.operator.stop(TOPIC, Permit.DRAIN, Permit.DRY_RUN))))
+                    .contains(StatusCode.DRAIN_BLOCKED, StatusCode.DIRECT_WRITERS)
+                    .doesNotContain(StatusCode.DRAIN_AWAITS_QUIET);
+
+            direct.stop();
+            assertThat(codes(ok(world.operator.stop(TOPIC, Permit.DRAIN, Permit.DRY_RUN))))
+                    .contains(StatusCode.DRAIN_AWAITS_QUIET, StatusCode.DIRECT_WRITERS)
+                    .doesNotContain(StatusCode.DRAIN_BLOCKED);
+            ok(world.operator.stop(TOPIC, Permit.DRAIN));
+            world.requireDrained();
         });
     }
 

@@ -72,6 +72,10 @@ class KnownLossTest {
                         ? Stops.receipt(world, "t1").offsetsAgeMs()
                         : world.operator.describe().health().offsetsAgeMs();
                 assertThat(offsetsAgeMs - (nowMs - deadAtMs)).isBetween(0L, 45_000L);
+                if (!stopped) {
+                    long checkedAgeMs = world.operator.check("all").offsetsAgeMs();
+                    assertThat(checkedAgeMs - offsetsAgeMs).isBetween(0L, world.nowMs() - nowMs);
+                }
             }
         });
     }

@@ -230,7 +230,8 @@ class ReadinessTest {
     void anOffsetOfAPausedTopicIsPostponedAndNoFailureOfTheSync() {
         simulate(1, 1, Map.of(), world -> {
             world.configs.put("groups.sync.interval.ms", "1000");
-            mirror(world, "t0");
+            world.source.groups.commit("h", "t1", 0, 1, -1);
+            mirror(world, "t0", "t1");
             ok(world.operator.pause("t0"));
             world.source.groups.commit("g", "t0", 0, 2, -1);
             world.run(3_000);
@@ -238,6 +239,11 @@ class ReadinessTest {
             assertThat(checked(world, Severity.ERROR))
                     .anyMatch(notice -> notice.is(StatusCode.SYNC_POSTPONED))
                     .noneMatch(notice -> notice.is(StatusCode.SYNC_FAILED));
+
+            world.source.groups.denied.add("h");
+            world.run(3_000);
+            assertThat(TargetWorld.codes(checked(world, Severity.ERROR)))
+                    .contains(StatusCode.SYNC_FAILED, StatusCode.SYNC_POSTPONED);
         });
     }
 

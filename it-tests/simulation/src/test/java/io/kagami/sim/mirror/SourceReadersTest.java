@@ -171,6 +171,9 @@ class SourceReadersTest extends GroupMoveFixture {
             }
             assertThat(value(drain.join().topics().get(0).causes(), StatusCode.GROUPS_ON_SOURCE, "groups"))
                     .isEqualTo("reader");
+            assertThat(TargetWorld.codes(ok(world.operator.stop(TOPIC, Permit.DRAIN, Permit.DRY_RUN))))
+                    .contains(StatusCode.DRAIN_AWAITS_QUIET, StatusCode.GROUPS_ON_SOURCE)
+                    .doesNotContain(StatusCode.DRAIN_BLOCKED);
             ok(world.operator.drain(TOPIC, 240_000));
         });
     }

@@ -42,6 +42,11 @@ public record ForwardReport(
                 notes());
     }
 
+    /** Whether a group has members on the source, or a producer has written there within that time. The notes also name applications that may have stopped. */
+    public boolean isInUse(long withinMs) {
+        return groups.hasMembers() || writers().directAgoMs() < withinMs;
+    }
+
     /** Empty if forwarding may be closed. */
     public List<Notice> obstacles() {
         List<Notice> obstacles = notes();

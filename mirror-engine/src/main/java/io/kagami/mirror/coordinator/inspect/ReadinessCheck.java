@@ -261,11 +261,10 @@ public final class ReadinessCheck {
         long lagMs = checkPartitions(statuses);
         Upstream.Verdict chain = upstream.judge(Set.copyOf(names()), Math.max(0, maxLagMs - Math.max(0, lagMs)));
         findings.addAll(chain.findings());
-        boolean failed = names().stream().anyMatch(name -> !syncs.failures(name).isEmpty());
-        StatusCode incomplete = failed || names().isEmpty() ? StatusCode.SYNC_FAILED : StatusCode.SYNC_POSTPONED;
-        syncs.problems(names()).forEach(problem -> add(Severity.ERROR, FindingKind.SYNC, incomplete.of(problem)));
+        List<Notice> problems = syncs.problems(names());
+        problems.forEach(problem -> add(Severity.ERROR, FindingKind.SYNC, problem));
         syncs.report().forEach(this::checkSync);
-        if (!withoutOffsets().isEmpty() && syncs.problems(names()).isEmpty()) {
+        if (!withoutOffsets().isEmpty() && problems.isEmpty()) {
             add(
                     Severity.ERROR,
                     FindingKind.SYNC,
@@ -282,7 +281,7 @@ public final class ReadinessCheck {
                 active.stream().mapToInt(LocalTopic::partitions).sum(),
                 lagMs < 0 || chain.lagMs() < 0 ? -1 : lagMs + chain.lagMs(),
                 List.copyOf(findings),
-                syncs.offsetsAgeMs(names()));
+                receipts.offsetsAgeMs(active));
     }
 
     /** Returns the largest lag, or -1 if one is unknown. */

@@ -281,7 +281,9 @@ final class DrainRun implements Steps<DrainState> {
         Map<String, List<Notice>> failures = new HashMap<>(differences);
         return Stages.of(done -> syncs.now(state.topics(), any -> {
             for (String topic : any.isEmpty() ? List.<String>of() : state.topics()) {
-                List<String> problems = syncs.problems(List.of(topic));
+                List<String> problems = syncs.problems(List.of(topic)).stream()
+                        .map(problem -> problem.values().get("reason"))
+                        .toList();
                 if (!problems.isEmpty()) {
                     failures.putIfAbsent(topic, List.of(StatusCode.DRAIN_SYNC_FAILED.of(String.join("; ", problems))));
                 }

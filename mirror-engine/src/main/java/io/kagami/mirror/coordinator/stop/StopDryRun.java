@@ -19,6 +19,7 @@ import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.FailoverLosses;
+import io.kagami.mirror.status.ForwardStatus.Writers;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.GroupsAtStop;
@@ -49,6 +50,9 @@ final class StopDryRun {
 
     /** The same for a failover while the source is known to be unreachable. It may have just returned. */
     private static final long OUTAGE_TIMEOUT_MS = 500;
+
+    /** A direct write this recent was made during the watch, although the mirror fetches it a moment later. */
+    private static final long WRITING_MS = Drain.STILL_MS - 1_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -94,25 +98,52 @@ final class StopDryRun {
                 });
     }
 
-    /** Only two reads of the end offsets show the producers of a topic that is not forwarded. */
+    /** Only a write during the dry run shows that a producer has not stopped. */
     private void watchSource() {
-        List<LocalTopic> topics = stop.selection().topics().stream()
-                .filter(topic -> topic.role().isFetched() && !topic.isForwarded())
-                .toList();
-        if (!stop.drains() || topics.isEmpty() || !source.isReachable()) {
+        if (!stop.drains() || !source.isReachable()) {
             readSource();
             return;
+        }
+        List<LocalTopic> topics = stop.selection().topics();
+        readEarlierEnds(topics).thenAcceptBoth(hasDirectWrites(topics), (read, written) -> {
+            if (read || written) {
+                mirror.executor().after(Drain.STILL_MS, this::readSource);
+            } else {
+                readSource();
+            }
+        });
+    }
+
+    /** Reads the end offsets of the topics that are not forwarded, and completes with whether there are any. */
+    private CompletableFuture<Boolean> readEarlierEnds(List<LocalTopic> selected) {
+        List<LocalTopic> topics = selected.stream()
+                .filter(topic -> topic.role().isFetched() && !topic.isForwarded())
+                .toList();
+        if (topics.isEmpty()) {
+            return CompletableFuture.completedFuture(false);
         }
         CompletableFuture<Map<SourceKey, EndOffsets.End>> first = new CompletableFuture<>();
         mirror.executor().after(SOURCE_TIMEOUT_MS, () -> first.complete(Map.of()));
         EndOffsets.read(source, SourceKey.of(topics), first::complete);
-        first.thenAccept(ends -> {
+        return first.thenApply(ends -> {
             topics.forEach(topic -> mirror.partitionsOf(topic)
                     .forEach(id -> Optional.ofNullable(ends.get(SourceKey.of(topic, id.partition())))
                             .filter(end -> end.error() == null)
                             .ifPresent(end -> earlierEnds.put(id, end.offset()))));
-            mirror.executor().after(ends.isEmpty() ? 0 : Drain.STILL_MS, this::readSource);
+            return !ends.isEmpty();
         });
+    }
+
+    /** Whether a forwarded topic has had a direct write that could be one of a running producer. */
+    private CompletableFuture<Boolean> hasDirectWrites(List<LocalTopic> selected) {
+        List<String> names = selected.stream()
+                .filter(LocalTopic::isForwarded)
+                .map(LocalTopic::name)
+                .toList();
+        return names.isEmpty()
+                ? CompletableFuture.completedFuture(false)
+                : leaders.forwardStatuses(names).thenApply(statuses -> statuses.stream()
+                        .anyMatch(status -> status.writers().directAgoMs() < Drain.STILL_MS));
     }
 
     private void readSource() {
@@ -165,24 +196,26 @@ final class StopDryRun {
                                     ForwardReport forwarded = reports.get(topic.name());
                                     stop.add(result(
                                             topic.name(),
-                                            forecast(topic, known, ends, metadata.isPresent()),
-                                            forwarded,
                                             stop.drains()
-                                                    ? obstacles(
-                                                            metadata.map(read -> rounds.of(topic, read, ends))
-                                                                    .orElseGet(
-                                                                            () -> rounds.unread(
-                                                                                    topic,
-                                                                                    StatusCode.DRAIN_END_UNKNOWN.of(
-                                                                                            "the source does not respond"))),
-                                                            findings)
-                                                    : Set.of()));
+                                                    ? delays(round(rounds, topic, metadata, ends), forwarded, findings)
+                                                    : List.of(),
+                                            forecast(topic, known, ends, metadata.isPresent()),
+                                            forwarded));
                                 }
                                 findings.warnings().forEach(stop.operation()::warn);
                                 stop.finish(names);
                             },
                             stop.operation()::fail);
                 }));
+    }
+
+    private static DrainRound.Topic round(
+            DrainRounds rounds,
+            LocalTopic topic,
+            Optional<ClusterMetadata> metadata,
+            Map<SourceKey, EndOffsets.End> ends) {
+        return metadata.map(read -> rounds.of(topic, read, ends))
+                .orElseGet(() -> rounds.unread(topic, StatusCode.DRAIN_END_UNKNOWN.of("the source does not respond")));
     }
 
     private void reportUnmirrored(Set<String> sourceTopics) {
@@ -202,11 +235,8 @@ final class StopDryRun {
     }
 
     /** The CLI prints a result's causes instead of its message, so they include the forecast. */
-    private static TopicResult result(String topic, Notice forecast, ForwardReport forwarded, Set<String> obstacles) {
-        List<Notice> causes = new ArrayList<>();
-        if (!obstacles.isEmpty()) {
-            causes.add(StatusCode.DRAIN_BLOCKED.of(Texts.some(List.copyOf(obstacles))));
-        }
+    private static TopicResult result(String topic, List<Notice> delays, Notice forecast, ForwardReport forwarded) {
+        List<Notice> causes = new ArrayList<>(delays);
         causes.add(forecast);
         if (forwarded != null) {
             causes.add(StatusCode.FORWARD_ENDS.of());
@@ -215,22 +245,36 @@ final class StopDryRun {
         return TopicResults.plus(TopicResults.ok(topic), causes);
     }
 
-    /** What a drain would wait for until its timeout, if nothing changes. */
-    private Set<String> obstacles(DrainRound.Topic topic, GroupsAtStop.Findings findings) {
+    /**
+     * What a drain would wait for. Only what lasts until something changes blocks it, and the traces of applications that have stopped expire.
+     *
+     * @param forwarded null if the topic is not forwarded
+     */
+    private List<Notice> delays(DrainRound.Topic topic, ForwardReport forwarded, GroupsAtStop.Findings findings) {
+        List<Notice> delays = new ArrayList<>();
         Set<String> obstacles = new LinkedHashSet<>();
         // The result's other causes name the applications and the changelogs.
-        topic.lastingObstacles(earlierEnds)
-                .forEach(obstacle ->
-                        obstacles.add(ForwardedTopic.isUnmoved(obstacle) ? DrainRounds.IN_USE : obstacle.cause()));
+        for (Notice obstacle : topic.lastingObstacles(earlierEnds)) {
+            if (!ForwardedTopic.isUnmoved(obstacle)) {
+                obstacles.add(obstacle.cause());
+            } else if (forwarded.isInUse(WRITING_MS)) {
+                obstacles.add(DrainRounds.IN_USE);
+            } else if (delays.isEmpty()) {
+                delays.add(StatusCode.DRAIN_AWAITS_QUIET.of(Writers.QUIET_MS / 1000));
+            }
+        }
         if (topic.forwarded()
                 && findings.changelogs().apply(topic.name()).stream()
                         .anyMatch(notice -> notice.is(StatusCode.CHANGELOGS_INCOMPLETE))) {
             obstacles.add("a changelog of its groups is incomplete");
         }
-        syncs.failures(topic.name())
-                .forEach(failure ->
-                        obstacles.add(StatusCode.SYNC_FAILED.of(failure).cause()));
-        return obstacles;
+        syncs.problems(List.of(topic.name())).stream()
+                .filter(problem -> problem.is(StatusCode.SYNC_FAILED))
+                .forEach(failure -> obstacles.add(failure.cause()));
+        if (!obstacles.isEmpty()) {
+            delays.add(0, StatusCode.DRAIN_BLOCKED.of(Texts.some(List.copyOf(obstacles))));
+        }
+        return delays;
     }
 
     private Notice forecast(
