@@ -82,7 +82,7 @@ final class AclOptions {
     @Option(
             names = "--principal",
             paramLabel = "PRINCIPAL",
-            description = "With list: only the ACLs of this principal.")
+            description = "With list: only the ACLs that allow or deny this principal.")
     private List<String> principals = new ArrayList<>();
 
     @Option(

@@ -29,7 +29,8 @@ public final class AdminCommands {
                         arguments,
                         new GroupsCommand.Flags(screen, clusters),
                         new GroupsCommand.Listing(screen, clusters),
-                        new GroupsCommand.Describe(screen, clusters)),
+                        new GroupsCommand.Describe(screen, clusters),
+                        new ResetOffsetsCommand(screen, clusters)),
                 tree(
                         arguments,
                         new AclsCommand.Flags(screen, clusters),

@@ -15,13 +15,11 @@ import io.kagami.protocol.client.admin.Result;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
@@ -41,9 +39,6 @@ import picocli.CommandLine.Option;
 final class ElectCommand extends AdminCommand {
     private static final Duration ELECTION_TIME = Duration.ofSeconds(60);
     private static final int PREVIEW_ROWS_MAX = 12;
-    private static final int NAMES_MAX = 5;
-    private static final Comparator<TopicPartition> ORDER =
-            Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
     private enum Type {
         PREFERRED,
@@ -61,11 +56,14 @@ final class ElectCommand extends AdminCommand {
             paramLabel = "TYPE",
             description = {
                 "preferred: make the first replica the leader if it is in sync.",
-                "unclean: give partitions without a leader one that may lack records. May lose data."
+                "unclean: make a running replica the leader of each partition without one. The records that it lacks are lost."
             })
     private Type type;
 
-    @Option(names = "--topic", paramLabel = "NAME", description = "Only this topic (default: all topics).")
+    @Option(
+            names = "--topic",
+            paramLabel = "NAME",
+            description = "Only this topic (default: all, including internal ones).")
     private String topic;
 
     @Option(names = "--partition", paramLabel = "N", description = "Only this partition of --topic.")
@@ -111,7 +109,7 @@ final class ElectCommand extends AdminCommand {
     private Map<TopicPartition, MetadataResponsePartition> selected(Wire wire) {
         List<String> names =
                 topic == null ? List.copyOf(wire.metadata(null).topics().keySet()) : List.of(topic);
-        Map<TopicPartition, MetadataResponsePartition> selected = new TreeMap<>(ORDER);
+        Map<TopicPartition, MetadataResponsePartition> selected = new TreeMap<>(Partitions.ORDER);
         for (MetadataResponseTopic described :
                 wire.callAny(MetadataCalls.withOperations(names)).topics()) {
             wire.check(described.errorCode(), null, "Topic " + described.name());
@@ -163,7 +161,7 @@ final class ElectCommand extends AdminCommand {
     /** @param partitions null for all */
     private int elect(Wire wire, Collection<TopicPartition> partitions) {
         ElectionType election = type == Type.UNCLEAN ? ElectionType.UNCLEAN : ElectionType.PREFERRED;
-        Map<TopicPartition, Result<Void>> results = new TreeMap<>(ORDER);
+        Map<TopicPartition, Result<Void>> results = new TreeMap<>(Partitions.ORDER);
         results.putAll(wire.value(
                 wire.callAny(ElectionCalls.elect(election, partitions, (int) ELECTION_TIME.toMillis())),
                 "Cannot elect leaders"));
@@ -185,22 +183,8 @@ final class ElectCommand extends AdminCommand {
                     .println(
                             "Elected a leader for " + elected + " of " + Numbers.of(results.size(), "partition") + ".");
         }
-        results.keySet().stream()
-                .filter(each -> !results.get(each).ok())
-                .collect(
-                        Collectors.groupingBy(each -> results.get(each).errorCode(), TreeMap::new, Collectors.toList()))
-                .forEach((code, failed) -> screen.fit("kagami: " + names(failed) + ": "
-                                + Wire.sentence(code, results.get(failed.get(0)).message()))
-                        .forEach(screen.err()::println));
+        Partitions.printErrors(screen, results);
         return elected == results.size() ? Shell.DONE : Shell.FAILED;
-    }
-
-    private static String names(List<TopicPartition> partitions) {
-        return partitions.stream()
-                        .limit(NAMES_MAX)
-                        .map(TopicPartition::toString)
-                        .collect(Collectors.joining(", "))
-                + (partitions.size() > NAMES_MAX ? " and " + (partitions.size() - NAMES_MAX) + " more" : "");
     }
 
     private static Map<String, Object> jsonOf(TopicPartition partition, boolean elected, String error) {

@@ -30,8 +30,7 @@ import picocli.CommandLine.Option;
 abstract class GroupsCommand extends AdminCommand {
     @Command(
             name = "groups",
-            description =
-                    "List consumer groups, or show their committed offsets and lag. Works with any Kafka cluster.",
+            description = "List consumer groups, show their lag, or reset their offsets. Works with any Kafka cluster.",
             customSynopsis = "kagami groups [COMMAND | ACTION] [OPTIONS]",
             footer = {"  kagami groups list --bootstrap-server kafka1:9092", "  kagami groups describe --group billing"
             })

@@ -147,7 +147,7 @@ abstract class TopicsCommand extends AdminCommand {
     }
 
     /** Mirror and state of each mirrored partition; nothing when the cluster is an ordinary Kafka. */
-    private static Map<TopicPartition, String[]> mirrors(Wire wire, ClusterMetadata metadata) {
+    static Map<TopicPartition, String[]> mirrors(Wire wire, ClusterMetadata metadata) {
         Map<TopicPartition, String[]> mirrors = new HashMap<>();
         boolean known = metadata.nodes().keySet().stream()
                 .findFirst()

@@ -106,7 +106,8 @@ final class UsersCommand implements Runnable {
         @Option(
                 names = "--password-file",
                 paramLabel = "FILE",
-                description = "Read the password from the first line of this file instead of the terminal.")
+                description =
+                        "Read the password from the first line of this file, or from a pipe with /dev/stdin. Required without a terminal.")
         private Path passwordFile;
 
         Create(Screen screen, Clusters clusters) {

@@ -59,7 +59,7 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--round-trip",
             description =
-                    "After the comparison, drain to Kagami, produce there, and return to Kafka at identical offsets. No node is killed.")
+                    "After the comparison, drain to Kagami, produce there, and return to Kafka at identical offsets. No node is killed. Cannot be used with --source.")
     private boolean roundTrip;
 
     @Option(names = "--once", description = "Exit after the comparison, with code 0 if all partitions are identical.")
@@ -71,7 +71,7 @@ public final class DemoCommand implements Callable<Integer> {
             description = "New or empty directory for data and logs (default: a temporary directory).")
     private Path dir;
 
-    @Option(names = "--keep", description = "Keep data and logs after the demo exits.")
+    @Option(names = "--keep", description = "Keep data and logs. They are always kept after a failure.")
     private boolean keep;
 
     @Spec

@@ -50,6 +50,7 @@ public final class ShellInterpreter {
             "add",
             "remove",
             "elect",
+            "reset-offsets",
             "forward",
             "create",
             "apply",

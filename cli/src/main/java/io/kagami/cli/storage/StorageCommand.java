@@ -79,7 +79,7 @@ public final class StorageCommand implements Runnable {
                 names = "--old-config",
                 paramLabel = "FILE",
                 description =
-                        "Properties file of the old broker. Topic defaults that differ are kept as topic configs.")
+                        "Properties file of the old broker. Topic defaults that differ, such as retention, are kept as topic configs.")
         private Path oldConfig;
 
         @Option(
@@ -141,10 +141,14 @@ public final class StorageCommand implements Runnable {
         @Option(names = "--config", paramLabel = "FILE", description = "Properties file of the node.", required = true)
         private Path config;
 
-        @Option(names = "--topic", paramLabel = "NAME", description = "The topic whose oldest records may be deleted.")
+        @Option(
+                names = "--topic",
+                paramLabel = "NAME",
+                description =
+                        "The topic whose oldest records may be deleted, whatever its cleanup policy. Internal topics are refused. Without it, the ten largest topics are listed.")
         private String topic;
 
-        @Option(names = "--yes", description = "Delete the records (default: dry run).")
+        @Option(names = "--yes", description = "Delete the records (default: only list their offsets).")
         private boolean yes;
     }
 
@@ -178,7 +182,7 @@ public final class StorageCommand implements Runnable {
                 description = "Further nodes that keep their data (default: none).")
         private List<Integer> survivors;
 
-        @Option(names = "--yes", description = "Perform the recovery (default: dry run).")
+        @Option(names = "--yes", description = "Perform the recovery (default: only list what may be lost).")
         private boolean yes;
     }
 }

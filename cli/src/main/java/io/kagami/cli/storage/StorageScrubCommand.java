@@ -55,7 +55,7 @@ public final class StorageScrubCommand implements Callable<Integer> {
             names = "--nodes",
             paramLabel = "ID",
             split = ",",
-            description = "Node IDs, comma-separated (default: all).")
+            description = "Node IDs (default: all, including controller-only nodes).")
     private List<Integer> nodes = new ArrayList<>();
 
     @Option(
@@ -63,10 +63,12 @@ public final class StorageScrubCommand implements Callable<Integer> {
             paramLabel = "BYTES",
             converter = RateConverter.class,
             description =
-                    "Bytes per second on each node, such as 200M, or unlimited (default: the node's configured rate).")
+                    "Bytes per second of this pass on each node: at least 100K, or unlimited (default: log.scrub.io.max.bytes.per.second).")
     private long rate;
 
-    @Option(names = "--status", description = "Show the progress and the known damage; start nothing.")
+    @Option(
+            names = "--status",
+            description = "Show the progress, the last results and the known damage; start nothing.")
     private boolean status;
 
     @Option(names = "--json", description = "Print JSON.")

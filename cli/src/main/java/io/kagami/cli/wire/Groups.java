@@ -3,19 +3,28 @@ package io.kagami.cli.wire;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Node;
 import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.GroupCalls;
 import io.kagami.protocol.client.admin.GroupDescription;
 import io.kagami.protocol.client.admin.GroupOffsetCalls;
 import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
+import io.kagami.protocol.client.admin.GroupOffsetCalls.Offset;
 import io.kagami.protocol.client.admin.Result;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntFunction;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.protocol.Errors;
 
 /** Consumer groups of a cluster: which there are, their state, and what they have committed. */
 public final class Groups {
@@ -23,6 +32,10 @@ public final class Groups {
     private static final String CLASSIC = "classic";
     private static final String CONSUMER = "consumer";
     private static final String SHARE = "share";
+    private static final int COORDINATOR_ATTEMPTS_MAX = 100;
+    private static final long COORDINATOR_PAUSE_MS = 200;
+    private static final Set<Errors> COORDINATOR_PENDING =
+            Set.of(Errors.COORDINATOR_NOT_AVAILABLE, Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.NOT_COORDINATOR);
 
     /**
      * One group as its broker lists it.
@@ -93,5 +106,66 @@ public final class Groups {
             }
         }
         return offsets;
+    }
+
+    /** Throws unless the group, of any type, is empty or does not exist. */
+    public void requireNoMembers(String group) {
+        Result<GroupDescription> result = onCoordinator(
+                        group,
+                        node -> wire.await(GroupCalls.describe(Endpoint.of(wire.client(), node), List.of(group))))
+                .get(group);
+        int members = wire.value(result, "Cannot describe group " + Printable.of(group))
+                .members();
+        if (members > 0) {
+            throw hasMembers(group, "has " + (members == 1 ? "a member" : members + " members"));
+        }
+    }
+
+    /** Commits without being a member. Throws if the group has members, or if the outcome is unknown. */
+    public Map<TopicPartition, Result<Void>> commit(String group, Map<TopicPartition, Long> offsets) {
+        Map<TopicPartition, Offset> rows = new HashMap<>();
+        offsets.forEach((partition, offset) -> rows.put(partition, new Offset(offset, -1, "")));
+        Map<TopicPartition, Result<Void>> results;
+        try {
+            results = onCoordinator(group, node -> wire.call(node, GroupOffsetCalls.commit(group, rows)));
+        } catch (Unanswered e) {
+            throw new Unanswered(
+                    e.getMessage()
+                            + " The offsets may have been committed. Describe the group before you repeat the command.",
+                    e);
+        }
+        if (results.values().stream().anyMatch(result -> result.error() == Errors.UNKNOWN_MEMBER_ID)) {
+            throw hasMembers(group, "has got a member in the meantime");
+        }
+        return results;
+    }
+
+    private static Refused hasMembers(String group, String cause) {
+        return new Refused("Group " + Printable.of(group) + " " + cause
+                + ", so its offsets cannot be reset. Stop its consumers and repeat the command."
+                + " A consumer that was killed stays a member until its session times out.");
+    }
+
+    /** Repeats a request while the coordinator is moving or loading, as it is for the first group of a cluster. */
+    private <K, V> Map<K, Result<V>> onCoordinator(String group, IntFunction<Map<K, Result<V>>> request) {
+        for (int attempt = 1; ; attempt++) {
+            boolean last = attempt == COORDINATOR_ATTEMPTS_MAX;
+            try {
+                Map<K, Result<V>> results =
+                        request.apply(wire.coordinator(GROUP_KEY, group).id());
+                if (last
+                        || results.values().stream()
+                                .noneMatch(result -> COORDINATOR_PENDING.contains(result.error()))) {
+                    return results;
+                }
+            } catch (Refused e) {
+                if (last
+                        || !(e.getCause() instanceof ApiException cause
+                                && COORDINATOR_PENDING.contains(Errors.forException(cause)))) {
+                    throw e;
+                }
+            }
+            wire.await(new CompletableFuture<>().completeOnTimeout(group, COORDINATOR_PAUSE_MS, TimeUnit.MILLISECONDS));
+        }
     }
 }

@@ -43,6 +43,15 @@ public final class Offsets {
         return offsets;
     }
 
+    /** Looks up every partition on its leader, and throws if one returns an error. */
+    public Map<TopicPartition, Long> require(Map<TopicPartition, Integer> leaders, OffsetQuery query) {
+        Map<TopicPartition, Long> offsets = new HashMap<>();
+        wire.callLeaders(leaders, partitions -> OffsetCalls.list(partitions, query, partition -> -1))
+                .forEach((partition, result) -> offsets.put(
+                        partition, wire.value(result, "Cannot read the offsets of partition " + partition)));
+        return offsets;
+    }
+
     /** Bytes of the leaders' log files; absent where the broker does not tell. */
     public Map<TopicPartition, Long> bytes(ClusterMetadata metadata) {
         Map<TopicPartition, Integer> leaders = leaders(metadata);

@@ -76,8 +76,9 @@ class FailoverRunbookIT {
         assertThat(follow("5. Read the receipt")).contains(TOPICS).contains("RECORDS-BEHIND");
         follow("A client is denied");
         writeAsApplication();
-        assertThat(follow("6. Move the applications")).contains("billing");
         assertThat(committedOffset()).isEqualTo(1);
+        assertThat(follow("6. Move the applications")).contains("billing").doesNotContain("Warning:");
+        assertThat(committedOffset()).isZero();
 
         follow("A disk is full");
         nodes.awaitInSync();

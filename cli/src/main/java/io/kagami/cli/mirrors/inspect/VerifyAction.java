@@ -54,7 +54,7 @@ public final class VerifyAction extends MirrorAction {
             names = "--partitions",
             paramLabel = "N",
             split = ",",
-            description = "Only these partitions, comma-separated.")
+            description = "Compare the records of these partitions only.")
     private Set<Integer> partitions;
 
     @Option(names = "--from-offset", paramLabel = "OFFSET", description = "The first offset to compare.")
@@ -67,7 +67,8 @@ public final class VerifyAction extends MirrorAction {
             names = "--rate",
             paramLabel = "BYTES",
             converter = RateConverter.class,
-            description = "Read at most this much per second from the source, such as 500K or 20M.")
+            description =
+                    "Read at most this much per second from the source, such as 500K or 20M (decimal; default: no limit).")
     private Long rate;
 
     @Option(names = "--compacted", description = "Compare as compacted topics, for those that were compacted earlier.")

@@ -23,7 +23,10 @@ import picocli.CommandLine.Option;
             "  kagami mirrors forward prod --topics orders"
         })
 public final class ForwardAction extends PreviewedAction {
-    @Option(names = "--off", description = "End forwarding, so that the topics refuse writes again.")
+    @Option(
+            names = "--off",
+            description =
+                    "End forwarding. Move the producers back to the source first, because the topics refuse writes again.")
     private boolean off;
 
     public ForwardAction(Screen screen, Clusters clusters) {

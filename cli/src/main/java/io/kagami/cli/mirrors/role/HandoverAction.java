@@ -36,7 +36,9 @@ public final class HandoverAction extends OperationAction {
     @Option(names = "--force", description = "Do not wait for group members, and skip groups that cannot be committed.")
     private boolean force;
 
-    @Option(names = "--accept-config", description = "Hand over although the target's retention may delete records.")
+    @Option(
+            names = "--accept-config",
+            description = "Hand over although the target's retention may remove records. May delete data.")
     private boolean acceptConfig;
 
     public HandoverAction(Screen screen, Clusters clusters) {

@@ -24,7 +24,7 @@ public final class PushAction extends OperationAction {
     @Option(names = "--recreate", description = "Salvage, delete and recreate a target topic that cannot be continued.")
     private boolean recreate;
 
-    @Option(names = "--off", description = "End the push and restore the target's configs.")
+    @Option(names = "--off", description = "End the push and restore the target's configs. A later push continues.")
     private boolean off;
 
     @Option(names = "--force", description = "With --off: do not wait for the target.")
@@ -32,7 +32,7 @@ public final class PushAction extends OperationAction {
 
     @Option(
             names = "--accept-config",
-            description = "Push although the topic would exceed retention.bytes on the target.")
+            description = "Push although the topic would exceed retention.bytes on the target. May delete data.")
     private boolean acceptConfig;
 
     public PushAction(Screen screen, Clusters clusters) {
