@@ -24,7 +24,9 @@ public final class AdminCommands {
                         new TopicsCommand.Flags(screen, clusters),
                         new TopicsCommand.Listing(screen, clusters),
                         new TopicsCommand.Describe(screen, clusters),
-                        new ElectCommand(screen, clusters)),
+                        new TopicChangeCommand.Create(screen, clusters),
+ new TopicChangeCommand.Alter(screen, clusters),
+ new ElectCommand(screen, clusters)),
                 tree(
                         arguments,
                         new GroupsCommand.Flags(screen, clusters),

@@ -12,11 +12,13 @@ import picocli.CommandLine.TypeConversionException;
  * @param partitions empty for all
  */
 record TopicSelector(String topic, Set<Integer> partitions) {
+    static final String NAME = "[\\w.-]{1,249}";
+
     static final class Converter implements ITypeConverter<TopicSelector> {
         @Override
         public TopicSelector convert(String text) {
             String[] parts = text.split(":", 2);
-            if (!parts[0].matches("[\\w.-]{1,249}")) {
+            if (!parts[0].matches(NAME)) {
                 throw malformed();
             }
             return new TopicSelector(

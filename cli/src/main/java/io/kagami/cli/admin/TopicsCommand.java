@@ -31,7 +31,7 @@ import picocli.CommandLine.Option;
 abstract class TopicsCommand extends AdminCommand {
     @Command(
             name = "topics",
-            description = "List or describe topics, and elect leaders. Works with any Kafka cluster.",
+            description = "List, describe or create topics, and elect leaders. Works with any Kafka cluster.",
             customSynopsis = "kagami topics [COMMAND | ACTION] [OPTIONS]",
             footer = {"  kagami topics list --bootstrap-server kafka1:9092", "  kagami topics describe --topic orders"})
     static final class Flags extends TopicsCommand {

@@ -64,6 +64,22 @@ class AdminCommandsIT {
     }
 
     @Test
+    void aTopicIsCreatedOnceAndOnlyGrows() throws IOException {
+        try (EmbeddedBroker broker = new EmbeddedBroker("create-topic");
+                Admin admin = Fill.admin(broker.bootstrap())) {
+            environment.put("KAGAMI_BOOTSTRAP_SERVER", broker.bootstrap());
+            String create = "topics create --topic t --partitions 2 --config cleanup.policy=compact,delete";
+            assertThat(kagami(create + " --replication-factor 2").err()).contains("INVALID_REPLICATION_FACTOR");
+            kagami(create).ok();
+            assertThat(kagami(create).err()).contains("TOPIC_ALREADY_EXISTS");
+            assertThat(kagami("configs describe --topic t").ok().out()).contains("compact,delete");
+            assertThat(kagami("topics alter --topic t --partitions 1").exitCode()).isEqualTo(1);
+            assertThat(kagami("topics alter --topic t --partitions 3 --json").ok().out()).containsPattern("\"partitions\": ?3");
+            assertThat(Fill.get(admin.describeTopics(List.of("t")).allTopicNames()).get("t").partitions()).hasSize(3);
+        }
+    }
+
+    @Test
     void aTerminalHidesInternalTopicsAndAPipeDoesNot() throws IOException {
         try (EmbeddedBroker broker = new EmbeddedBroker("internal-topics");
                 Admin admin = Fill.admin(broker.bootstrap())) {

@@ -72,6 +72,7 @@ class FailoverRunbookIT {
 
         assertThat(follow("1. Connect")).contains("prod");
         assertThat(follow("2. Assess")).contains("SOURCE", "DISK");
+        assertThat(run("kagami groups reset-offsets --group billing --all-topics --to-latest --dry-run")).contains("Warning: orders-0: the mirror's offset sync");
         follow("4. Fail over");
         assertThat(follow("5. Read the receipt")).contains(TOPICS).contains("RECORDS-BEHIND");
         follow("A client is denied");
@@ -79,6 +80,7 @@ class FailoverRunbookIT {
         assertThat(committedOffset()).isEqualTo(1);
         assertThat(follow("6. Move the applications")).contains("billing").doesNotContain("Warning:");
         assertThat(committedOffset()).isZero();
+        assertThat(nodes.partitions("refunds")).hasSize(6);
 
         follow("A disk is full");
         nodes.awaitInSync();
@@ -165,13 +167,17 @@ class FailoverRunbookIT {
 
     /** Runs the commands of a section, each in a new shell with the variables that step 1 exports, and returns what they printed. */
     private String follow(String section) {
+        return run(RUNBOOK.code(section, "sh").toArray(String[]::new));
+    }
+
+    private String run(String... commands) {
         Map<String, String> environment =
                 Map.of("PATH", Checkout.distribution().resolve("bin") + ":" + System.getenv("PATH"));
         List<String> exports = RUNBOOK.code("1. Connect", "sh").stream()
                 .filter(line -> line.startsWith("export "))
                 .toList();
         StringBuilder printed = new StringBuilder();
-        for (String command : RUNBOOK.code(section, "sh")) {
+        for (String command : commands) {
             String script = "cd \"$0\"\n" + String.join("\n", exports) + "\n" + command;
             List<String> arguments = List.of("-ec", withAddresses(script), dir.toString());
             Cli.Result result = Cli.run("sh", arguments, environment, 240);
