@@ -25,8 +25,8 @@ public final class AdminCommands {
                         new TopicsCommand.Listing(screen, clusters),
                         new TopicsCommand.Describe(screen, clusters),
                         new TopicChangeCommand.Create(screen, clusters),
- new TopicChangeCommand.Alter(screen, clusters),
- new ElectCommand(screen, clusters)),
+                        new TopicChangeCommand.Alter(screen, clusters),
+                        new ElectCommand(screen, clusters)),
                 tree(
                         arguments,
                         new GroupsCommand.Flags(screen, clusters),

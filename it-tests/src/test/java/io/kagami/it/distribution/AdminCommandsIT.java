@@ -73,9 +73,16 @@ class AdminCommandsIT {
             kagami(create).ok();
             assertThat(kagami(create).err()).contains("TOPIC_ALREADY_EXISTS");
             assertThat(kagami("configs describe --topic t").ok().out()).contains("compact,delete");
-            assertThat(kagami("topics alter --topic t --partitions 1").exitCode()).isEqualTo(1);
-            assertThat(kagami("topics alter --topic t --partitions 3 --json").ok().out()).containsPattern("\"partitions\": ?3");
-            assertThat(Fill.get(admin.describeTopics(List.of("t")).allTopicNames()).get("t").partitions()).hasSize(3);
+            assertThat(kagami("topics alter --topic t --partitions 1").exitCode())
+                    .isEqualTo(1);
+            assertThat(kagami("topics alter --topic t --partitions 3 --json")
+                            .ok()
+                            .out())
+                    .containsPattern("\"partitions\": ?3");
+            assertThat(Fill.get(admin.describeTopics(List.of("t")).allTopicNames())
+                            .get("t")
+                            .partitions())
+                    .hasSize(3);
         }
     }
 

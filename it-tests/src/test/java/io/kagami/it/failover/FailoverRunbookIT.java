@@ -72,7 +72,8 @@ class FailoverRunbookIT {
 
         assertThat(follow("1. Connect")).contains("prod");
         assertThat(follow("2. Assess")).contains("SOURCE", "DISK");
-        assertThat(run("kagami groups reset-offsets --group billing --all-topics --to-latest --dry-run")).contains("Warning: orders-0: the mirror's offset sync");
+        assertThat(run("kagami groups reset-offsets --group billing --all-topics --to-latest --dry-run"))
+                .contains("Warning: orders-0: the mirror's offset sync");
         follow("4. Fail over");
         assertThat(follow("5. Read the receipt")).contains(TOPICS).contains("RECORDS-BEHIND");
         follow("A client is denied");
