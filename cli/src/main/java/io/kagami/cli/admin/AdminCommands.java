@@ -24,12 +24,15 @@ public final class AdminCommands {
                         new TopicsCommand.Flags(screen, clusters),
                         new TopicsCommand.Listing(screen, clusters),
                         new TopicsCommand.Describe(screen, clusters),
+                        new TopicChangeCommand.Create(screen, clusters),
+                        new TopicChangeCommand.Alter(screen, clusters),
                         new ElectCommand(screen, clusters)),
                 tree(
                         arguments,
                         new GroupsCommand.Flags(screen, clusters),
                         new GroupsCommand.Listing(screen, clusters),
-                        new GroupsCommand.Describe(screen, clusters)),
+                        new GroupsCommand.Describe(screen, clusters),
+                        new ResetOffsetsCommand(screen, clusters)),
                 tree(
                         arguments,
                         new AclsCommand.Flags(screen, clusters),
