@@ -123,6 +123,10 @@ class RestoreTest {
                     .extracting(LedgerEntry::firstOffset, LedgerEntry::lastOffset)
                     .containsExactly(tuple(30L, 32L), tuple(0L, 32L));
             assertThat(codes(ok(world.operator.restore("t0")))).containsExactly(StatusCode.NOTHING_TO_RESTORE);
+            ok(world.operator.pause("t0"));
+            assertThat(codes(ok(world.operator.restore("t0"))))
+                    .containsExactly(StatusCode.NOTHING_TO_RESTORE, StatusCode.TOPIC_PAUSED);
+            ok(world.operator.resume("t0"));
             world.auditor.claims().checkDrained("t0", ok(world.operator.drain("t0", 30_000)));
         });
     }

@@ -299,6 +299,8 @@ class PushTest {
             world.configs.put("message.timestamp.type", "LogAppendTime");
             world.pushDrainedTopic();
             ok(world.operator.pause(TOPIC));
+            assertThat(codes(ok(world.operator.push(TOPIC))))
+                    .containsExactly(StatusCode.ALREADY_PUSHED, StatusCode.TOPIC_PAUSED);
             assertSilent(world);
             assertThat(world.status(0).state()).isEqualTo(PushState.PAUSED.name());
             ok(world.operator.resume(TOPIC));

@@ -42,7 +42,11 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
         TopicResult unchanged = Optional.ofNullable(running)
                 .flatMap(topic -> topic.push().failure())
                 .map(cause -> PushResults.refused(local.name(), cause))
-                .orElse(PushResults.ok(local.name(), List.of(StatusCode.ALREADY_PUSHED.of())));
+                .orElse(PushResults.ok(
+                        local.name(),
+                        running != null && running.push().paused()
+                                ? List.of(StatusCode.ALREADY_PUSHED.of(), StatusCode.TOPIC_PAUSED.of())
+                                : List.of(StatusCode.ALREADY_PUSHED.of())));
         if (running != null && !recreate) {
             return completedFuture(unchanged);
         }

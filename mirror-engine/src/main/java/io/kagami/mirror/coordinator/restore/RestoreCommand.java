@@ -99,7 +99,11 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
             } else if (verdict.proceeds()) {
                 toStart.add(topic.name());
             } else if (request.topics().contains(topic.name()) || operation.precedes(topic)) {
-                operation.add(TopicResult.of(topic.name(), Errors.NONE, StatusCode.NOTHING_TO_RESTORE.of()));
+                Notice nothing = StatusCode.NOTHING_TO_RESTORE.of();
+                operation.add(
+                        topic.role().isPaused()
+                                ? TopicResult.of(topic.name(), Errors.NONE, nothing, StatusCode.TOPIC_PAUSED.of())
+                                : TopicResult.of(topic.name(), Errors.NONE, nothing));
             } else {
                 continue;
             }
