@@ -14,7 +14,6 @@ import io.kagami.cli.storage.StorageCommand;
 import io.kagami.cli.storage.StorageExportCommand;
 import io.kagami.cli.storage.StorageScrubCommand;
 import io.kagami.cli.view.Screen;
-import io.kagami.cli.view.TerminalText;
 import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Transports;
@@ -93,7 +92,7 @@ public final class Shell implements Callable<Integer> {
         line.setUsageHelpAutoWidth(false);
         line.setExecutionExceptionHandler((failure, command, parsed) -> {
             screen.out().flush();
-            screen.err().println("kagami: " + TerminalText.escapeLines(reason(Causes.of(failure))));
+            screen.printError("kagami: " + reason(Causes.of(failure)));
             return FAILED;
         });
         line.setParameterExceptionHandler((wrong, args) -> {
@@ -103,11 +102,10 @@ public final class Shell implements Callable<Integer> {
                     && (AdminCommands.managesPasswords(command.getCommandSpec())
                             || Stream.of(args)
                                     .anyMatch(arg -> arg.matches("(?is).*(password|secret|jaas|passphrase).*=.*")));
-            screen.err()
-                    .println(name + ": "
-                            + (mayShowSecret
-                                    ? "Unknown or unmatched arguments, not shown because they may contain a secret. Quote values that have spaces."
-                                    : wrong.getMessage()));
+            screen.printError(name + ": "
+                    + (mayShowSecret
+                            ? "Unknown or unmatched arguments, not shown because they may contain a secret. Quote values that have spaces."
+                            : wrong.getMessage()));
             MirrorsCommand.suggestion(wrong, List.of(args))
                     .ifPresentOrElse(
                             screen.err()::println,

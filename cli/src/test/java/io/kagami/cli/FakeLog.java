@@ -34,7 +34,7 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicR
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** A cluster that serves the partition t-0 to a consumer. */
+/** A cluster that serves one partition to a consumer. */
 public final class FakeLog implements ClusterClient {
     public final List<ByteBuffer> batches = new ArrayList<>();
     public final List<AbortedTransaction> aborted = new ArrayList<>();
@@ -43,6 +43,7 @@ public final class FakeLog implements ClusterClient {
     /** Each may change one fetch response. */
     public final Queue<Consumer<PartitionData>> onFetch = new ArrayDeque<>();
 
+    public String topic = "t";
     public Uuid topicId = new Uuid(1, 1);
     public int leader = 1;
     public int batchesPerFetch = Integer.MAX_VALUE;
@@ -94,14 +95,14 @@ public final class FakeLog implements ClusterClient {
         ListOffsetsPartitionResponse offset =
                 new ListOffsetsPartitionResponse().setOffset(timestamp == -2 ? startOffset : lastStableOffset);
         return reply(new ListOffsetsResponseData()
-                .setTopics(List.of(new ListOffsetsTopicResponse().setName("t").setPartitions(List.of(offset)))));
+                .setTopics(List.of(new ListOffsetsTopicResponse().setName(topic).setPartitions(List.of(offset)))));
     }
 
     @Override
     public CompletableFuture<Reply> sendToAny(ApiMessage request) {
         return reply(new DescribeConfigsResponseData()
-                .setResults(
-                        List.of(new DescribeConfigsResult().setResourceName("t").setConfigs(configs))));
+                .setResults(List.of(
+                        new DescribeConfigsResult().setResourceName(topic).setConfigs(configs))));
     }
 
     @Override
@@ -111,7 +112,7 @@ public final class FakeLog implements ClusterClient {
                 "c",
                 1,
                 Map.of(),
-                Map.of("t", new ClusterMetadata.Topic("t", topicId, false, (short) 0, partitions)),
+                Map.of(topic, new ClusterMetadata.Topic(topic, topicId, false, (short) 0, partitions)),
                 true);
     }
 

@@ -43,9 +43,10 @@ final class Scenario {
     }
 
     private static final Instant OUTAGE = Instant.parse("2026-12-30T04:33:47Z");
-    private static final long STOPPED_AT_MS = OUTAGE.toEpochMilli() + 65_000;
+    static final long STOPPED_AT_MS = OUTAGE.toEpochMilli() + 65_000;
     private static final String FAULT = "1@kafka1:9092 (connection refused)";
     private static final String FORWARDED = "orders";
+    private static final Map<String, Integer> PARTITIONS = Map.of("clicks", 6, FORWARDED, 3, "payments", 2);
     private static final short OK = 0;
 
     private final Kind kind;
@@ -53,19 +54,34 @@ final class Scenario {
     private final Map<String, Integer> partitions = new LinkedHashMap<>();
     private final Notice source;
     private Predicate<String> stopped = topic -> false;
+    private List<Notice> otherNotes = List.of();
+
+    static List<String> topics(int count) {
+        return Stream.concat(
+                        Stream.of("clicks", FORWARDED, "payments"),
+                        IntStream.range(3, count).mapToObj(i -> "company.division.events-" + i))
+                .toList();
+    }
 
     Scenario(Kind kind, int topics) {
+        this(kind, topics(topics));
+    }
+
+    Scenario(Kind kind, List<String> topics) {
         this.kind = kind;
         this.dead = kind == Kind.DEAD_SOURCE;
-        partitions.put("clicks", 6);
-        partitions.put(FORWARDED, 3);
-        partitions.put("payments", 2);
-        IntStream.range(3, topics).forEach(i -> partitions.put("company.division.events-" + i, 1));
+        topics.forEach(topic -> partitions.put(topic, PARTITIONS.getOrDefault(topic, 1)));
         source = dead
                 ? StatusCode.SOURCE_UNREACHABLE
                         .of(OUTAGE, FAULT)
                         .with("advice", "Check that the brokers are running and that advertised.listeners is correct")
                 : StatusCode.CONNECTED.of();
+    }
+
+    /** Adds notes to those of the forwarded topic. */
+    Scenario withForwardNotes(Notice... notes) {
+        otherNotes = List.of(notes);
+        return this;
     }
 
     /** @param drain whether the stop is a drain */
@@ -129,6 +145,10 @@ final class Scenario {
     }
 
     private List<Notice> forwardNotes() {
+        return Stream.concat(usualNotes().stream(), otherNotes.stream()).toList();
+    }
+
+    private List<Notice> usualNotes() {
         return dead
                 ? List.of(
                         StatusCode.SOURCE_GROUPS_UNKNOWN.of("the source is unreachable"),

@@ -10,6 +10,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.records.BatchBuilder;
+import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
@@ -19,17 +21,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -42,12 +49,61 @@ class ScreensTest {
     private final ShellRun shell = new ShellRun();
 
     static Stream<String> names() {
-        return Stream.of("healthy", "dead-source", "refused-drain")
-                .flatMap(scenario -> Stream.of("describe", "check", "preview", "result", "receipt")
-                        .map(command -> command + "-" + scenario));
+        return Stream.concat(
+                Stream.of("healthy", "dead-source", "refused-drain")
+                        .flatMap(scenario -> Stream.of("describe", "check", "preview", "result", "receipt")
+                                .map(command -> command + "-" + scenario)),
+                Step.ALL.stream().map(Step::name));
+    }
+
+    private static Optional<Step> step(String name) {
+        return Step.ALL.stream().filter(step -> step.name().equals(name)).findAny();
+    }
+
+    /** The screen that the pages show. */
+    private static String kept(String name) {
+        return step(name).map(step -> screen(step, step.topics())).orElseGet(() -> screen(name, 3));
+    }
+
+    /** After a confirmation, only what follows the prompt. */
+    private static String screen(Step step, List<String> topics) {
+        ShellRun shell = new ShellRun();
+        step.responses().accept(shell.cluster, topics);
+        StringBuilder preview = new StringBuilder();
+        AtomicInteger asked = new AtomicInteger();
+        shell.keyboard = question -> {
+            preview.append(visible(shell.out())).append(question.strip()).append('\n');
+            asked.set(shell.out().length());
+            return step.confirmed() ? "y" : "n";
+        };
+        shell.live = true;
+        assertThat(shell.run(step.command().split(" "))).as(shell::err).isEqualTo(step.exitCode());
+        return step.confirmed() ? shell.err() + visible(shell.out().substring(asked.get())) : preview.toString();
+    }
+
+    private static String export(Path directory) {
+        FakeLog log = new FakeLog();
+        log.topic = "orders";
+        log.batches.add(new BatchBuilder(Codec.NONE)
+                .append(1, null, new byte[8])
+                .append(2, null, new byte[8])
+                .build());
+        log.lastStableOffset = 2;
+        new TreeMap<>(Map.of("cleanup.policy", "delete", "retention.bytes", "-1", "retention.ms", "604800000"))
+                .forEach((key, value) -> log.configs.add(
+                        new DescribeConfigsResourceResult().setName(key).setValue(value)));
+        ShellRun shell = new ShellRun(log);
+        shell.live = true;
+        assertThat(shell.run("storage", "export", directory.toString(), "--topics", "orders"))
+                .as(shell::err)
+                .isZero();
+        return visible(shell).replace(directory.toString(), "/mnt/export");
     }
 
     private static String screen(String name, int topics) {
+        if (step(name).isPresent()) {
+            return screen(step(name).get(), Scenario.topics(topics));
+        }
         String[] parts = name.split("-", 2);
         Kind kind = Kind.valueOf(parts[1].toUpperCase(Locale.ROOT).replace('-', '_'));
         // The guides show the healthy receipt after a migration, and the healthy preview and result in a drill.
@@ -83,25 +139,36 @@ class ScreensTest {
 
     /** Without the progress panel, which has been erased. */
     private static String visible(ShellRun shell) {
-        int erased = shell.out().lastIndexOf(ERASED);
-        return shell.out().substring(erased < 0 ? 0 : erased + ERASED.length());
+        return visible(shell.out());
     }
 
-    /** Two rows are left for the command line and the next prompt. */
+    private static String visible(String out) {
+        int erased = out.lastIndexOf(ERASED);
+        return out.substring(erased < 0 ? 0 : erased + ERASED.length());
+    }
+
+    /** Two rows are left for the command line and the next prompt. Only a path may wrap, because it must stay whole to be pasted. */
     private static void assertFits(String screen) {
-        assertThat(screen.lines()).as(screen).hasSizeBetween(2, 22).allMatch(line -> line.length() <= 80);
+        assertThat(screen.lines()).as(screen).allMatch(line -> line.length() <= 80 || line.matches(" +\\S+/\\S+"));
+        assertThat(screen.lines()
+                        .mapToInt(line -> Math.max(1, (line.length() + 79) / 80))
+                        .sum())
+                .as(screen)
+                .isBetween(2, 22);
     }
 
     @ParameterizedTest
     @MethodSource("names")
     void aScreenFits80By24(String name) {
+        assertFits(kept(name));
         assertFits(screen(name, 3));
         assertFits(screen(name, 3000));
     }
 
     @Test
-    void theKeptScreensAndTheGuidesShowWhatTheCommandsPrint() throws IOException {
-        Map<String, String> screens = names().collect(Collectors.toMap(name -> name, name -> screen(name, 3)));
+    void theKeptScreensAndTheGuidesShowWhatTheCommandsPrint(@TempDir Path directory) throws IOException {
+        Map<String, String> screens = new HashMap<>(Map.of("export", export(directory)));
+        names().forEach(name -> screens.put(name, kept(name)));
         assertThat(BLOCK.matcher(Files.readString(KEPT)).results().map(block -> block.group(2)))
                 .containsExactlyElementsOf(names().toList());
         List<Path> pages = new ArrayList<>(List.of(KEPT, Path.of("../README.md")));
@@ -112,6 +179,10 @@ class ScreensTest {
             String text = Files.readString(page);
             String current = BLOCK.matcher(text).replaceAll(block -> {
                 assertThat(screens).as("%s", page).containsKey(block.group(2));
+                step(block.group(2)).filter(step -> !page.equals(KEPT)).ifPresent(step -> assertThat(
+                                text.substring(0, block.start()))
+                        .as("the command above the screen %s in %s", step.name(), page)
+                        .contains("kagami " + step.command() + "\n"));
                 return Matcher.quoteReplacement(block.group(1) + screens.get(block.group(2)) + "```");
             });
             if (Boolean.getBoolean("kagami.docs.update") && !current.equals(text)) {
@@ -121,6 +192,64 @@ class ScreensTest {
                     .as("%s; regenerate with -Dkagami.docs.update=true", page)
                     .isEqualTo(current);
         }
+    }
+
+    @Test
+    void anOutageGivesNoAdviceOnADrain() {
+        new Scenario(Kind.DEAD_SOURCE, 3)
+                .withForwardNotes(StatusCode.DIRECT_WRITERS.of(120, 480, "producer ID 1004"))
+                .respond(shell.cluster, false);
+        for (String command : List.of("describe prod", "failover prod --topics all --dry-run")) {
+            assertThat(run(shell, command)).isZero();
+            assertThat(shell.out()).contains("1004").doesNotContain("drain");
+        }
+    }
+
+    @Test
+    void describeKeepsThreeTopicsBesideManyNotes() {
+        new Scenario(Kind.REFUSED_DRAIN, 3000)
+                .withForwardNotes(IntStream.range(0, 20)
+                        .mapToObj(i -> StatusCode.GROUPS_ON_SOURCE.of("group-" + i))
+                        .toArray(Notice[]::new))
+                .respond(shell.cluster, false);
+        assertThat(run(shell, "describe prod")).isZero();
+        assertFits(shell.out());
+        assertThat(shell.out().lines().filter(line -> line.matches(".* MIRRORING +0")))
+                .hasSizeGreaterThanOrEqualTo(3);
+    }
+
+    @Test
+    void aDrainErasesItsAnnouncement() {
+        new Scenario(Kind.HEALTHY, 3).respond(shell.cluster, true);
+        assertThat(run(shell, "drain prod --topics all")).isZero();
+        assertThat(shell.out())
+                .containsSubsequence("Waiting for lag 0", "\u001b[2A" + ERASED + "3 topics are writable");
+        assertThat(shell.err()).isEmpty();
+    }
+
+    @Test
+    void anErrorWrapsAtSpacesOnlyInATerminal() {
+        String message = "a reason of several words ".repeat(8) + "so run: kagami mirrors describe prod --failed";
+        shell.cluster.answers.put(
+                PrivateApi.PAUSE_MIRROR_TOPICS,
+                new MirrorResponse(Errors.INVALID_REQUEST.code(), message, List.of(), List.of()));
+        assertThat(shell.run("mirrors", "pause", "prod", "--topics", "all")).isOne();
+        String piped = shell.err();
+        assertThat(piped).hasLineCount(1);
+
+        assertThat(run(shell, "pause prod --topics all")).isOne();
+        assertFits(shell.err());
+        assertThat(shell.err().split("\\s+")).containsExactly(piped.split("\\s+"));
+        assertThat(shell.err()).contains("\n  kagami mirrors describe prod --failed");
+    }
+
+    @Test
+    void theVerboseLedgerHasEveryEntry() {
+        Step.ledger(shell.cluster, Scenario.topics(50));
+        shell.live = true;
+        assertThat(shell.run("ledger", "--verbose")).isZero();
+        assertThat(shell.out().lines().filter(line -> line.endsWith("offsets 5000 to 5039")))
+                .hasSize(50);
     }
 
     @Test

@@ -24,7 +24,7 @@ public final class MirrorFile {
 
     private MirrorFile(PropertiesSyntax syntax, Map<String, String> options, boolean brokerPaths, Screen screen) {
         file = new ClientFile(syntax, options, brokerPaths);
-        file.warnings().forEach(warning -> screen.err().println("Warning: " + warning));
+        file.warnings().forEach(warning -> screen.printError("Warning: " + warning));
         this.brokerPaths = brokerPaths;
     }
 

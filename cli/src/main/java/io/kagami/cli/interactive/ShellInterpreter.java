@@ -111,7 +111,7 @@ public final class ShellInterpreter {
         }
         String error = usageError(line, arguments);
         if (error != null) {
-            screen.err().println("kagami shell: " + error);
+            screen.printError("kagami shell: " + error);
             return Shell.WRONG_USAGE;
         }
         if (EXIT.contains(arguments.get(0))) {

@@ -4,10 +4,12 @@ import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
 import io.kagami.cli.option.TopicFilter;
+import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.status.CommandText;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -54,6 +56,9 @@ public final class LedgerCommand implements Callable<Integer> {
     @Option(names = "--json", description = "Print JSON.")
     private boolean json;
 
+    @Option(names = "--verbose", description = "In a terminal, print every entry instead of a summary.")
+    private boolean verbose;
+
     @Mixin
     private ConnectionOptions connection;
 
@@ -77,7 +82,10 @@ public final class LedgerCommand implements Callable<Integer> {
             if (entries.isEmpty() && mirror != null) {
                 ReceiptAction.requireKnown(wire, mirror);
             }
-            if (acknowledge) {
+            if (screen.live() && !json && !verbose) {
+                Answer answer = acknowledge ? acknowledgement(new Ledger(wire), entries) : listing(entries);
+                answer.lines(0).forEach(screen.out()::println);
+            } else if (acknowledge) {
                 acknowledge(new Ledger(wire), entries);
             } else {
                 print(entries);
@@ -86,10 +94,57 @@ public final class LedgerCommand implements Callable<Integer> {
         return Shell.DONE;
     }
 
+    private Answer listing(List<Map<String, Object>> entries) {
+        Answer answer = new LedgerSummary(screen, mirror).listing(entries, !topics.isEmpty());
+        List<Map<String, Object>> open = LedgerSummary.unacknowledged(entries);
+        if (open.stream().anyMatch(this::isOwn)) {
+            return answer.next("After a review", suggest(mirror, " --acknowledge"));
+        }
+        return entries.isEmpty() && mirror != null
+                ? answer.next(connection.suggest(CommandText.of("mirrors receipt {mirror}", mirror)))
+                : withClusterEntries(answer, open);
+    }
+
+    private Answer acknowledgement(Ledger ledger, List<Map<String, Object>> entries) {
+        List<Map<String, Object>> own = entries.stream().filter(this::isOwn).toList();
+        List<Map<String, Object>> open = LedgerSummary.unacknowledged(own);
+        ledger.acknowledge(own);
+        Answer answer = new LedgerSummary(screen, mirror)
+                .acknowledgement(open.stream()
+                        .filter(entry -> entry.containsKey(Ledger.ACKNOWLEDGED))
+                        .toList());
+        return withClusterEntries(answer, LedgerSummary.unacknowledged(entries));
+    }
+
+    /** Entries of the whole cluster are listed for every mirror, but {@code --mirror} does not acknowledge them. */
+    private Answer withClusterEntries(Answer answer, List<Map<String, Object>> open) {
+        int count = (int) open.stream().filter(entry -> !isOwn(entry)).count();
+        return count == 0
+                ? answer
+                : answer.fact(
+                                "Still open",
+                                LedgerSummary.count(count, "")
+                                        + " of the whole cluster; to acknowledge, leave out --mirror")
+                        .next(suggest(null, ""));
+    }
+
+    private boolean isOwn(Map<String, Object> entry) {
+        return mirror == null || mirror.equals(entry.get("mirror"));
+    }
+
+    /** This command with the same topics. */
+    private String suggest(String ofMirror, String options) {
+        String selection = topics.stream()
+                .map(each -> " --topics" + (each.startsWith("-") ? "=" : " ") + CommandText.quoted(each))
+                .collect(Collectors.joining());
+        String command = ofMirror == null ? "ledger" : CommandText.of("ledger --mirror {mirror}", ofMirror);
+        return connection.suggest(command + selection + options);
+    }
+
     /** The entries are printed even after a failure, because some may be acknowledged by then. */
     private void acknowledge(Ledger ledger, List<Map<String, Object>> entries) {
-        Map<Boolean, List<Map<String, Object>>> selected = entries.stream()
-                .collect(Collectors.partitioningBy(entry -> mirror == null || mirror.equals(entry.get("mirror"))));
+        Map<Boolean, List<Map<String, Object>>> selected =
+                entries.stream().collect(Collectors.partitioningBy(this::isOwn));
         int count;
         try {
             count = ledger.acknowledge(selected.get(true));

@@ -4,6 +4,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.protocol.Printable;
 import java.util.Map;
+import java.util.Optional;
 import java.util.regex.Pattern;
 
 /** Ledger entries for a terminal, where a table would push the action beyond the right edge. */
@@ -20,14 +21,11 @@ final class LedgerView {
     }
 
     void print(Map<String, Object> entry) {
-        String place = "".equals(entry.get("topic")) ? "cluster" : entry.get("topic") + "-" + entry.get("partition");
         screen.out()
                 .println(screen.bold(
-                        Printable.text(LedgerRows.time(entry.get("timeMs")) + "  " + place + offsets(entry))));
+                        Printable.text(LedgerRows.time(entry.get("timeMs")) + "  " + place(entry) + offsets(entry))));
         wrap(String.valueOf(entry.get("action")));
-        if (entry.get("salvaged") instanceof Map<?, ?> file) {
-            wrap("Salvaged on broker " + file.get("broker") + ": " + file.get("path"));
-        }
+        salvaged(entry).ifPresent(this::wrap);
         wrap(entry.get("kind")
                 + ("".equals(entry.get("mirror")) ? "" : ", mirror " + entry.get("mirror"))
                 + (entry.get("bytes") instanceof Long bytes && bytes > 0 ? ", " + bytes + " bytes" : "")
@@ -37,7 +35,17 @@ final class LedgerView {
         screen.out().println();
     }
 
-    private static String offsets(Map<String, Object> entry) {
+    static String place(Map<String, Object> entry) {
+        return "".equals(entry.get("topic")) ? "cluster" : entry.get("topic") + "-" + entry.get("partition");
+    }
+
+    static Optional<String> salvaged(Map<String, Object> entry) {
+        return entry.get("salvaged") instanceof Map<?, ?> file
+                ? Optional.of("Salvaged on broker " + file.get("broker") + ": " + file.get("path"))
+                : Optional.empty();
+    }
+
+    static String offsets(Map<String, Object> entry) {
         if (!(entry.get("firstOffset") instanceof Long first) || first < 0) {
             return "";
         }

@@ -131,7 +131,7 @@ public final class SalvageCommand {
         String log = String.valueOf(file.toAbsolutePath().getParent().getFileName());
         int dash = log.matches(".*-\\d{1,9}") ? log.lastIndexOf('-') : -1;
         if (damage != null) {
-            screen.err().println("kagami: " + damage);
+            screen.printError("kagami: " + damage);
         }
         return new Summary(
                 dash < 0 ? log : log.substring(0, dash),

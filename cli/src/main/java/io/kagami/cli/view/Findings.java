@@ -18,6 +18,13 @@ public final class Findings {
     /** The subjects by kind and text. */
     private final Map<String, Map<String, Set<String>>> kinds = new LinkedHashMap<>();
 
+    private Set<String> all = Set.of();
+
+    /** Sets the topics that the verdict has named, so that a finding about all of them need not list them again. */
+    public void concern(List<String> topics) {
+        all = Set.copyOf(topics);
+    }
+
     /** @param subject a topic or partition; null for the whole mirror */
     public void add(String kind, String subject, String text) {
         Set<String> subjects = kinds.computeIfAbsent(kind, key -> new LinkedHashMap<>())
@@ -88,8 +95,9 @@ public final class Findings {
         return lines;
     }
 
-    private static List<String> wrap(Screen screen, String text, Set<String> subjects) {
-        String names = subjects.isEmpty() ? "" : TopicNotes.names(List.copyOf(subjects)) + ": ";
-        return Answer.hanging(screen, "- ", Printable.text(names + text));
+    private List<String> wrap(Screen screen, String text, Set<String> subjects) {
+        String names =
+                subjects.size() > 1 && subjects.equals(all) ? "each topic" : TopicNotes.names(List.copyOf(subjects));
+        return Answer.hanging(screen, "- ", Printable.text(subjects.isEmpty() ? text : names + ": " + text));
     }
 }

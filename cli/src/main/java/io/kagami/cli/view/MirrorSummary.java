@@ -20,6 +20,9 @@ import java.util.stream.Collectors;
 /** One mirror at a glance: its state, its topics by state and its worst lag. */
 public final class MirrorSummary {
     private static final int TOPIC_ROWS_MIN = 5;
+    /** Findings are shortened before fewer topics than these are shown. */
+    private static final int WORST_TOPICS_MIN = 3;
+
     private static final int NAME_COLUMNS_MIN = 16;
     /** The heading, the count of omitted topics and an empty line. */
     private static final int TABLE_FRAME_ROWS = 3;
@@ -148,7 +151,7 @@ public final class MirrorSummary {
                 ? List.of()
                 : fitted(screen, forwarded - forwardsShown, columns -> forwardRows(screen, forwardsShown, columns));
         int room = rows - forwards.size() - 1;
-        int shown = topics.size() <= room ? topics.size() : Math.max(1, room - 1);
+        int shown = topics.size() <= room ? topics.size() : Math.max(WORST_TOPICS_MIN, room - 1);
         List<String> lines =
                 new ArrayList<>(fitted(screen, topics.size() - shown, columns -> topicRows(screen, shown, columns)));
         lines.addAll(forwards);

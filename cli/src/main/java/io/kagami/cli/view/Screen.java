@@ -81,6 +81,30 @@ public record Screen(
                 .toList();
     }
 
+    /**
+     * Prints an error or a warning to standard error. In a terminal, long lines are wrapped at spaces. An indented line stays whole, and so does a
+     * command that follows a colon, so that they can be pasted.
+     */
+    public void printError(String text) {
+        String escaped = TerminalText.escapeLines(text);
+        if (!live) {
+            err.println(escaped);
+            return;
+        }
+        int width = size.get().panelColumns();
+        for (String line : escaped.lines().toList()) {
+            if (line.length() <= width || Character.isWhitespace(line.charAt(0))) {
+                err.println(line);
+                continue;
+            }
+            String[] parts = line.split("(?<=:) (?=kagami )", 2);
+            TextFit.wrapWords(parts[0], width).forEach(err::println);
+            if (parts.length > 1) {
+                err.println("  " + parts[1]);
+            }
+        }
+    }
+
     /** Plain text into given writers. */
     public static Screen plain(PrintWriter out, PrintWriter err) {
         return new Screen(out, err, false, 80, true, false);

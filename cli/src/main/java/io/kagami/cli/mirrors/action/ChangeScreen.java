@@ -1,5 +1,6 @@
 package io.kagami.cli.mirrors.action;
 
+import io.kagami.cli.Shell;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.Numbers;
@@ -10,11 +11,13 @@ import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** The screens for a command that changes topics, and for its dry run. */
 public record ChangeScreen(MirrorResponse response) {
@@ -39,28 +42,109 @@ public record ChangeScreen(MirrorResponse response) {
         return Numbers.of(topics.size(), "topic") + ": " + names(topics);
     }
 
-    Answer forecast(Screen screen, String mirror) {
-        return answer(screen, mirror, "The command would apply to", "It would be refused for");
+    /** False if the response has no topics to give a verdict on. */
+    public boolean hasTopics() {
+        return response.errorCode() == 0 && !response.topics().isEmpty();
     }
 
-    Answer outcome(Screen screen, String mirror, String verb) {
-        return answer(screen, mirror, verb, "The command did not complete for");
+    public int exitCode() {
+        return refused().isEmpty() ? Shell.DONE : Shell.FAILED;
     }
 
-    private Answer answer(Screen screen, String mirror, String success, String failure) {
+    Answer forecast(Screen screen, Change change) {
         Answer answer = new Answer(screen);
-        List<TopicResult> accepted = accepted();
-        if (!accepted.isEmpty()) {
-            answer.verdict(success + " " + Numbers.of(accepted.size(), "topic") + " in mirror " + mirror + ": "
-                    + names(accepted));
+        List<TopicResult> changed = changed();
+        if (!changed.isEmpty()) {
+            answer.verdict(Numbers.of(changed.size(), "topic") + " would " + change.would + ": " + names(changed));
+        }
+        List<TopicResult> inUse = having(StatusCode.HANDOVER_ACTIVE_GROUPS, StatusCode.HANDOVER_TARGET_GROUPS);
+        if (!inUse.isEmpty()) {
+            answer.verdict("Groups still consume " + counted(inUse));
+        }
+        return complete(answer, "The command would be refused for");
+    }
+
+    /** The screen for a result, with the next command. */
+    public Answer outcome(MirrorAction action, String mirror, Change change) {
+        Answer answer = new Answer(action.screen);
+        List<TopicResult> changed = changed();
+        if (!changed.isEmpty()) {
+            answer.verdict(change.verb + " " + Numbers.of(changed.size(), "topic") + " in mirror " + mirror + ": "
+                    + names(changed));
+        }
+        complete(answer, "The command did not complete for");
+        if (!changed.isEmpty() && refused().isEmpty() && change.afterwards != null) {
+            answer.fact("From now on", change.afterwards);
+        }
+        List<TopicResult> paused = having(StatusCode.TOPIC_PAUSED);
+        if (!refused().isEmpty() || paused.size() > 1) {
+            return answer.next(action.suggest("describe", List.of(mirror), ""));
+        }
+        if (paused.isEmpty()) {
+            return answer.next(change.nextLabel(), change.next(action, mirror));
+        }
+        String topics =
+                CommandText.of(" --topics {topic}", mirror, paused.get(0).topic());
+        return answer.next(Change.PAUSE.nextLabel(), action.suggest("resume", List.of(mirror), topics));
+    }
+
+    /** The accepted topics, without those that were in the wanted role before. */
+    List<TopicResult> changed() {
+        return accepted().stream().filter(topic -> !isUnchanged(topic)).toList();
+    }
+
+    private static boolean isUnchanged(TopicResult topic) {
+        return has(topic, StatusCode.NOTHING_TO_RESTORE, StatusCode.ALREADY_PUSHED);
+    }
+
+    /** The accepted topics with one of these causes. */
+    public List<TopicResult> having(StatusCode... codes) {
+        return accepted().stream().filter(topic -> has(topic, codes)).toList();
+    }
+
+    public static boolean has(TopicResult topic, StatusCode... codes) {
+        return topic.causes().stream().anyMatch(cause -> Stream.of(codes).anyMatch(cause::is));
+    }
+
+    /** Adds the topics that do not change, the cost and the findings. */
+    private Answer complete(Answer answer, String failure) {
+        List<TopicResult> paused = having(StatusCode.TOPIC_PAUSED);
+        if (!paused.isEmpty()) {
+            answer.verdict(Numbers.of(paused.size(), "topic") + (paused.size() == 1 ? " stays" : " stay") + " paused: "
+                    + names(paused));
+        }
+        List<TopicResult> unchanged = accepted().stream()
+                .filter(topic -> isUnchanged(topic) && !has(topic, StatusCode.TOPIC_PAUSED))
+                .toList();
+        if (!unchanged.isEmpty()) {
+            answer.verdict("Nothing changes for " + counted(unchanged));
         }
         if (!refused().isEmpty()) {
             answer.verdict(failure + " " + counted(refused()));
         }
-        addRefusals(answer.findings());
-        addWarnings(answer.findings(), notice -> true);
-        addNotes(answer.findings(), accepted);
+        addTruncation(answer);
+        Findings findings = answer.findings();
+        findings.concern(response.topics().stream().map(TopicResult::topic).toList());
+        addRefusals(findings);
+        addWarnings(findings, notice -> true);
+        addNotes(findings, accepted());
         return answer;
+    }
+
+    private void addTruncation(Answer answer) {
+        List<TopicResult> topics = having(StatusCode.RESTORE_TRUNCATES);
+        List<String> offsets = topics.stream()
+                .flatMap(topic -> topic.causes().stream())
+                .filter(cause -> cause.is(StatusCode.RESTORE_TRUNCATES))
+                .map(cause -> cause.values().getOrDefault("offsets", ""))
+                .toList();
+        if (!offsets.isEmpty() && offsets.stream().allMatch(number -> number.matches("\\d{1,15}"))) {
+            long total = offsets.stream().mapToLong(Long::parseLong).sum();
+            answer.fact(
+                    "Truncation",
+                    Numbers.count(total) + (total == 1 ? " offset" : " offsets") + " that the source does not have, in "
+                            + Numbers.of(topics.size(), "topic"));
+        }
     }
 
     public void addRefusals(Findings findings) {

@@ -57,7 +57,7 @@ public record MirrorResult(
 
     /** Returns the exit code. */
     public int print(MirrorResponse response, String verb) {
-        warnings(response).forEach(screen.err()::println);
+        warnings(response).forEach(screen::printError);
         if (response.errorCode() != 0) {
             throw refusal(response);
         }
@@ -66,7 +66,7 @@ public record MirrorResult(
         if (json) {
             screen.out().println(Json.write(resultJson(response, ok)));
         }
-        errors(response, "kagami: topic ").forEach(screen.err()::println);
+        errors(response, "kagami: topic ").forEach(screen::printError);
         String lowerCase = verb.toLowerCase(Locale.ROOT);
         if (!json && (!done.isEmpty() || wholeMirror)) {
             (dryRun
@@ -75,9 +75,8 @@ public record MirrorResult(
                     .forEach(screen.out()::println);
             losses(done).orElseGet(() -> notes(done)).forEach(screen.out()::println);
         } else if (!json && ok) {
-            screen.err()
-                    .println("No topic matches; none was " + (plan ? "changed" : lowerCase) + " in mirror " + mirror
-                            + ".");
+            screen.printError(
+                    "No topic matches; none was " + (plan ? "changed" : lowerCase) + " in mirror " + mirror + ".");
         }
         return ok ? Shell.DONE : Shell.FAILED;
     }

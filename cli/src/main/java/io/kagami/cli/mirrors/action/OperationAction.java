@@ -11,8 +11,8 @@ import java.util.List;
 
 /** A subcommand that the broker runs as an operation. */
 public abstract class OperationAction extends PreviewedAction {
-    protected OperationAction(Screen screen, Clusters clusters, PrivateApi api, String verb) {
-        super(screen, clusters, api, verb);
+    protected OperationAction(Screen screen, Clusters clusters, PrivateApi api, Change kind) {
+        super(screen, clusters, api, kind);
     }
 
     @Override

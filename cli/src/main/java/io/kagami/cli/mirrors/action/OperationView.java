@@ -32,6 +32,7 @@ public final class OperationView {
     private final boolean live;
     private final Watch lag;
     private final LivePanel panel;
+    private volatile List<String> announcement = List.of();
     private Long printedAtMs;
     private boolean closed;
 
@@ -41,6 +42,16 @@ public final class OperationView {
         this.live = screen.live() && !json;
         this.lag = new Watch(screen, List.of(mirror), all -> MirrorRows.only(all, shown, false));
         this.panel = new LivePanel(screen);
+    }
+
+    /** States what the command waits for. A terminal erases it together with the progress. */
+    public void announce(String text) {
+        if (live) {
+            announcement = screen.fit(text);
+            draw(announcement);
+        } else {
+            screen.fit(text).forEach(screen.err()::println);
+        }
     }
 
     void show(MirrorOperation operation, Wire wire, long nowMs) {
@@ -57,8 +68,8 @@ public final class OperationView {
             return;
         }
         double fraction = operation.total() == 0 ? -1 : (double) operation.done() / operation.total();
-        List<String> lines =
-                new ArrayList<>(List.of(label + " " + Bar.of(fraction, BAR_COLUMNS, screen.unicode()) + "  " + count));
+        List<String> lines = new ArrayList<>(announcement);
+        lines.add(label + " " + Bar.of(fraction, BAR_COLUMNS, screen.unicode()) + "  " + count);
         if (operation.waitingFor() != null) {
             lines.addAll(TextFit.wrap(
                     "Waiting: " + Printable.text(operation.waitingFor().text()),

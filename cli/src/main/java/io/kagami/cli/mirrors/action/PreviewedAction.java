@@ -1,6 +1,5 @@
 package io.kagami.cli.mirrors.action;
 
-import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
@@ -9,6 +8,7 @@ import io.kagami.protocol.MirrorError;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -21,8 +21,8 @@ public abstract class PreviewedAction extends TopicsAction {
     /** Enough for a dry run that waits in vain for the source. */
     private static final Duration FAILOVER_PREVIEW_TIME = Duration.ofSeconds(10);
 
-    /** A drain and a handover announce their wait above the result. */
-    private static final int WAIT_ROWS = 2;
+    /** The question, and the empty line above it. */
+    private static final int PROMPT_ROWS = 2;
 
     @Option(names = "--dry-run", description = "Preview the result and change nothing.")
     public boolean dryRun;
@@ -33,8 +33,8 @@ public abstract class PreviewedAction extends TopicsAction {
     /** The preview on the screen, whose notes the result does not repeat. */
     private Optional<MirrorResponse> confirmed = Optional.empty();
 
-    protected PreviewedAction(Screen screen, Clusters clusters, PrivateApi api, String verb) {
-        super(screen, clusters, api, verb);
+    protected PreviewedAction(Screen screen, Clusters clusters, PrivateApi api, Change kind) {
+        super(screen, clusters, api, kind);
     }
 
     /** What the operator must agree to; empty if the command is harmless. */
@@ -47,12 +47,15 @@ public abstract class PreviewedAction extends TopicsAction {
 
     /** The screen for a dry run, without the next command. */
     protected Answer forecast(MirrorResponse response) {
-        return new ChangeScreen(response).forecast(screen, mirror);
+        ChangeScreen change = new ChangeScreen(response);
+        Answer answer = change.forecast(screen, kind());
+        consequence().filter(text -> !change.changed().isEmpty()).ifPresent(text -> answer.fact("Effect", text));
+        return answer;
     }
 
     /** Whether {@link #forecast} makes the {@link #consequence} redundant. */
     protected boolean statesConsequence(MirrorResponse response) {
-        return false;
+        return true;
     }
 
     /** The command that follows a dry run. */
@@ -60,13 +63,14 @@ public abstract class PreviewedAction extends TopicsAction {
         return repetition();
     }
 
-    /** The screen for the result. */
+    @Override
     protected Answer outcome(MirrorResponse response) {
-        ChangeScreen change = new ChangeScreen(response);
-        Answer answer = change.outcome(screen, mirror, verb());
-        confirmed.filter(preview -> change.refused().isEmpty()).ifPresent(preview -> answer.findings()
-                .removeAll(forecast(preview).findings()));
-        return answer.next(suggest("describe", List.of(mirror), ""));
+        Answer answer = super.outcome(response);
+        confirmed
+                .filter(preview -> new ChangeScreen(response).refused().isEmpty())
+                .ifPresent(
+                        preview -> answer.findings().removeAll(forecast(preview).findings()));
+        return answer;
     }
 
     /** This command, without {@code --dry-run}, and with its prompt. */
@@ -125,33 +129,30 @@ public abstract class PreviewedAction extends TopicsAction {
         if (preview.filter(this::hasScreen).isEmpty()) {
             preview.ifPresent(result::printPreview);
         } else if (statesConsequence(preview.get())) {
-            print(forecast(preview.get()).lines(1));
+            print(forecast(preview.get()).lines(PROMPT_ROWS));
             print(List.of(""));
             Confirmation.ask(screen, onCluster(question()));
             return;
         } else {
-            print(forecast(preview.get()).lines(1 + screen.fit(consequence).size()));
+            print(forecast(preview.get())
+                    .lines(PROMPT_ROWS + screen.fit(consequence).size()));
         }
         Confirmation.ask(screen, consequence, onCluster(question()));
     }
 
-    private boolean hasScreen(MirrorResponse response) {
-        return isConcise() && response.errorCode() == 0 && !response.topics().isEmpty();
-    }
-
-    /** Returns the exit code. */
-    private int report(MirrorResult result, MirrorResponse response) {
-        if (!hasScreen(response)) {
-            return result.print(response, verb());
+    @Override
+    final Answer answer(MirrorResponse response) {
+        if (!dryRun) {
+            return outcome(response);
         }
-        boolean ok = new ChangeScreen(response).refused().isEmpty();
-        if (dryRun) {
-            Answer answer = forecast(response).verdict("This was a dry run; nothing was changed.");
-            print((ok ? answer.next(afterDryRun(response)) : answer).lines(0));
-        } else {
-            print(outcome(response).lines(WAIT_ROWS));
+        Answer answer = forecast(response).verdict("This was a dry run; nothing was changed.");
+        ChangeScreen change = new ChangeScreen(response);
+        if (!change.refused().isEmpty()) {
+            return answer;
         }
-        return ok ? Shell.DONE : Shell.FAILED;
+        String next = afterDryRun(response);
+        boolean blocked = !change.having(StatusCode.DRAIN_BLOCKED).isEmpty() && next.equals(repetition());
+        return blocked ? answer.next("Once that is fixed", next) : answer.next(next);
     }
 
     private List<String> dryRunOptions() {

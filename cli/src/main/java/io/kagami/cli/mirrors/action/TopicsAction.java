@@ -2,8 +2,10 @@ package io.kagami.cli.mirrors.action;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.option.TopicOptions;
+import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import java.util.List;
 import picocli.CommandLine.Mixin;
@@ -18,17 +20,16 @@ public abstract class TopicsAction extends MirrorAction {
     public TopicOptions selection;
 
     final PrivateApi api;
-    private final String verb;
+    private final Change kind;
 
-    /** @param verb begins the result, such as "Paused" */
-    protected TopicsAction(Screen screen, Clusters clusters, PrivateApi api, String verb) {
+    protected TopicsAction(Screen screen, Clusters clusters, PrivateApi api, Change kind) {
         super(screen, clusters);
         this.api = api;
-        this.verb = verb;
+        this.kind = kind;
     }
 
-    protected String verb() {
-        return verb;
+    protected Change kind() {
+        return kind;
     }
 
     /** The options of the request. */
@@ -39,9 +40,33 @@ public abstract class TopicsAction extends MirrorAction {
     @Override
     protected int run() {
         selection.requireTopics();
+        MirrorResponse response;
         try (Wire wire = connect()) {
-            return MirrorResult.ofTopics(this, mirror, false)
-                    .print(change(wire, api, selection.request(mirror, options())), verb);
+            response = change(wire, api, selection.request(mirror, options()));
         }
+        return report(MirrorResult.ofTopics(this, mirror, false), response);
+    }
+
+    /** The screen for the result. */
+    protected Answer outcome(MirrorResponse response) {
+        return new ChangeScreen(response).outcome(this, mirror, kind());
+    }
+
+    final boolean hasScreen(MirrorResponse response) {
+        return isConcise() && new ChangeScreen(response).hasTopics();
+    }
+
+    /** The screen for a response, which may be that of a dry run. */
+    Answer answer(MirrorResponse response) {
+        return outcome(response);
+    }
+
+    /** Returns the exit code. */
+    final int report(MirrorResult result, MirrorResponse response) {
+        if (!hasScreen(response)) {
+            return result.print(response, kind().verb());
+        }
+        print(answer(response).lines(0));
+        return new ChangeScreen(response).exitCode();
     }
 }

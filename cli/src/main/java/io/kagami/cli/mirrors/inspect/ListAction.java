@@ -77,7 +77,7 @@ public final class ListAction extends MirrorAction {
             wire.describeMirrors(Stream.ofNullable(mirror).toList())
                     .forEach(described -> summaries.put(described.mirror(), new MirrorSummary(described)));
         } catch (Refused e) {
-            screen.err().println("Warning: states and lag are unknown. " + TerminalText.escape(e.getMessage()));
+            screen.printError("Warning: states and lag are unknown. " + TerminalText.escape(e.getMessage()));
         }
         return summaries;
     }

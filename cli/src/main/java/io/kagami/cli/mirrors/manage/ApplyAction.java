@@ -164,6 +164,6 @@ public final class ApplyAction extends MirrorAction {
     }
 
     private void warn(String warning) {
-        screen.err().println("Warning: " + Printable.text(warning));
+        screen.printError("Warning: " + Printable.text(warning));
     }
 }

@@ -1,10 +1,15 @@
 package io.kagami.cli.mirrors.manage;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.ledger.ReceiptSummary;
+import io.kagami.cli.mirrors.action.Change;
+import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.OperationView;
 import io.kagami.cli.mirrors.action.OperationWait;
+import io.kagami.cli.mirrors.role.StopResult;
+import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsRequest;
@@ -13,6 +18,8 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.CommandText;
+import java.time.Instant;
+import java.util.List;
 import org.apache.kafka.common.protocol.Errors;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
@@ -57,18 +64,33 @@ public final class WaitAction extends MirrorAction {
                     : new OperationWait(
                                     mirror, id, this::connect, new OperationView(screen, json, mirror, topic -> true))
                             .attach(wire);
-            boolean plan = found.kind() == MirrorOperation.Kind.PUSH || found.kind() == MirrorOperation.Kind.HANDOVER;
-            return (plan ? output.asPlan() : output)
-                    .print(
-                            result,
-                            switch (found.kind()) {
-                                case START -> "Started";
-                                case STOP, DRAIN -> "Stopped";
-                                case RESTORE -> "Restored";
-                                case PUSH -> "Updated the push of";
-                                case HANDOVER -> "Handed over";
-                                case UNKNOWN -> "Changed";
-                            });
+            Change change =
+                    switch (found.kind()) {
+                        case START -> Change.START;
+                        case STOP, DRAIN -> Change.STOP;
+                        case RESTORE -> Change.RESTORE;
+                        case PUSH -> Change.PUSH_OR_OFF;
+                        case HANDOVER -> Change.HANDOVER;
+                        case UNKNOWN -> Change.OTHER;
+                    };
+            ChangeScreen outcome = new ChangeScreen(result);
+            if (isConcise() && outcome.hasTopics()) {
+                print(answer(outcome, change, found.kind())
+                        .fact("Operation", id + ", begun at " + Instant.ofEpochSecond(found.createdAtMs() / 1000))
+                        .lines(0));
+                return outcome.exitCode();
+            }
+            boolean plan = change == Change.PUSH_OR_OFF || change == Change.HANDOVER;
+            return (plan ? output.asPlan() : output).print(result, change.verb());
         }
+    }
+
+    private Answer answer(ChangeScreen outcome, Change change, MirrorOperation.Kind kind) {
+        StopResult stop = new StopResult(outcome, kind == MirrorOperation.Kind.DRAIN ? "drain" : "failover");
+        if (change != Change.STOP || !stop.hasFigures()) {
+            return outcome.outcome(this, mirror, change);
+        }
+        return stop.answer(screen, topics -> lookUp(wire -> ReceiptSummary.latest(wire, mirror, topics)))
+                .next(suggest(stop.nextSubcommand(), List.of(mirror), ""));
     }
 }

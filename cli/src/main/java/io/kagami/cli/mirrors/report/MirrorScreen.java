@@ -114,7 +114,8 @@ public final class MirrorScreen {
         mirror.syncs().forEach(sync -> addFindings(findings, sync));
         mirror.forwards().stream().sorted(ForwardedTopic.worstFirst()).forEach(topic -> topic.notes().stream()
                 .filter(this::hasOwnCause)
-                .forEach(notice -> findings.add(topic.topic(), notice)));
+                .forEach(notice ->
+                        findings.add(notice.code(), topic.topic(), outage ? Outage.text(notice) : notice.text())));
     }
 
     private void addFindings(Findings findings, MirrorSync sync) {

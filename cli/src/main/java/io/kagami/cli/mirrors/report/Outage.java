@@ -40,6 +40,13 @@ public final class Outage {
         return CONSEQUENCES.stream().anyMatch(notice::is);
     }
 
+    /** The text of a notice during an outage, when no drain can finish and advice about one is useless. */
+    public static String text(Notice notice) {
+        return notice.is(StatusCode.DIRECT_WRITERS) || notice.is(StatusCode.TRANSACTIONAL_WRITERS)
+                ? notice.cause() + ". After a failover, restart them with this cluster as bootstrap.servers"
+                : notice.text();
+    }
+
     /** The sentence for a notice with the optional value {@code since}. */
     public static String verdict(Notice source) {
         String since = source.values().get("since");

@@ -64,9 +64,9 @@ public record SourceReport(String status, MirrorHealth health, List<PatternMatch
         }
         if (health == null && status != null) {
             // A broker of an earlier release sends only text, which may or may not describe a fault.
-            screen.err().println("Source: " + Printable.text(status));
+            screen.printError("Source: " + Printable.text(status));
         }
-        warnings.forEach(warning -> screen.err().println("Warning: " + Printable.text(warning)));
+        warnings.forEach(warning -> screen.printError("Warning: " + Printable.text(warning)));
     }
 
     private static String line(PatternMatch match) {

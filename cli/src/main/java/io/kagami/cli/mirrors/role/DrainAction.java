@@ -66,13 +66,14 @@ public final class DrainAction extends StopAction {
 
     @Override
     protected OperationView openView() {
+        OperationView view =
+                new OperationView(screen, json, mirror, screen.live() && !json ? selection.filter() : topic -> true);
         if (!dryRun) {
-            screen.fit("Waiting for lag 0 and the end of direct writes to the source; the timeout is "
-                            + timeout().toSeconds()
-                            + " s. Ctrl-C does not cancel the drain; 'kagami mirrors pause' does.")
-                    .forEach(screen.err()::println);
+            view.announce("Waiting for lag 0 and the end of direct writes to the source; the timeout is "
+                    + timeout().toSeconds()
+                    + " s. Ctrl-C does not cancel the drain; 'kagami mirrors pause' does.");
         }
-        return new OperationView(screen, json, mirror, screen.live() && !json ? selection.filter() : topic -> true);
+        return view;
     }
 
     private Duration timeout() {

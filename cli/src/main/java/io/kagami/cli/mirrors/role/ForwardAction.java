@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.PreviewedAction;
 import io.kagami.cli.view.Screen;
@@ -27,7 +28,7 @@ public final class ForwardAction extends PreviewedAction {
     private boolean off;
 
     public ForwardAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.FORWARD_MIRROR_TOPICS, "Started forwarding");
+        super(screen, clusters, PrivateApi.FORWARD_MIRROR_TOPICS, Change.FORWARD);
     }
 
     @Override
@@ -36,8 +37,8 @@ public final class ForwardAction extends PreviewedAction {
     }
 
     @Override
-    protected String verb() {
-        return off ? "Stopped forwarding" : super.verb();
+    protected Change kind() {
+        return off ? Change.FORWARD_OFF : super.kind();
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.mirrors.action.OperationView;
@@ -40,7 +41,7 @@ public final class HandoverAction extends OperationAction {
     private boolean acceptConfig;
 
     public HandoverAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.HAND_OVER_MIRROR_TOPICS, "Handed over");
+        super(screen, clusters, PrivateApi.HAND_OVER_MIRROR_TOPICS, Change.HANDOVER);
     }
 
     @Override
@@ -77,11 +78,12 @@ public final class HandoverAction extends OperationAction {
 
     @Override
     protected OperationView openView() {
+        OperationView view =
+                new OperationView(screen, json, mirror, screen.live() && !json ? selection.filter() : topic -> true);
         if (!dryRun) {
-            screen.fit("Comparing the pushed records and handing over; the timeout is " + timeout.toSeconds()
-                            + " s. Ctrl-C does not cancel the handover; 'kagami mirrors pause' does.")
-                    .forEach(screen.err()::println);
+            view.announce("Comparing the pushed records and handing over; the timeout is " + timeout.toSeconds()
+                    + " s. Ctrl-C does not cancel the handover; 'kagami mirrors pause' does.");
         }
-        return new OperationView(screen, json, mirror, screen.live() && !json ? selection.filter() : topic -> true);
+        return view;
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.TopicsAction;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.PrivateApi;
@@ -18,6 +19,6 @@ import picocli.CommandLine.Command;
 public final class PauseAction extends TopicsAction {
 
     public PauseAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.PAUSE_MIRROR_TOPICS, "Paused");
+        super(screen, clusters, PrivateApi.PAUSE_MIRROR_TOPICS, Change.PAUSE);
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.view.Screen;
@@ -36,7 +37,7 @@ public final class PushAction extends OperationAction {
     private boolean acceptConfig;
 
     public PushAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.PUSH_MIRROR_TOPICS, "Started pushing");
+        super(screen, clusters, PrivateApi.PUSH_MIRROR_TOPICS, Change.PUSH);
     }
 
     @Override
@@ -60,8 +61,8 @@ public final class PushAction extends OperationAction {
     }
 
     @Override
-    protected String verb() {
-        return off ? "Stopped pushing" : super.verb();
+    protected Change kind() {
+        return off ? Change.PUSH_OFF : super.kind();
     }
 
     @Override

@@ -1,16 +1,19 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.Confirmation;
 import io.kagami.cli.mirrors.action.TopicsAction;
 import io.kagami.cli.mirrors.action.TruncationOptions;
 import io.kagami.cli.mirrors.report.MirrorRows;
+import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -44,7 +47,7 @@ public final class RecoverAction extends TopicsAction {
     private Confirmation confirmation;
 
     public RecoverAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.RECOVER_MIRROR_TOPICS, "Recovering");
+        super(screen, clusters, PrivateApi.RECOVER_MIRROR_TOPICS, Change.RECOVER);
     }
 
     @Override
@@ -61,19 +64,64 @@ public final class RecoverAction extends TopicsAction {
         selection.requireTopics();
         if (!options().isEmpty() && confirmation.isNeeded(this)) {
             Predicate<String> selected = selection.filter();
-            Confirmation.preview(this, Confirmation.PREVIEW_TIME, wire -> wire.describeMirrors(List.of(mirror)))
-                    .ifPresent(mirrors -> printPreview(
-                            MirrorRows.only(mirrors, selected, false).get(0)));
             String effects = options().stream()
                     .map(option ->
                             "--" + option + ": " + spec.findOption(option).description()[0])
                     .collect(Collectors.joining(" "));
+            Confirmation.preview(this, Confirmation.PREVIEW_TIME, wire -> wire.describeMirrors(List.of(mirror)))
+                    .map(mirrors -> MirrorRows.only(mirrors, selected, false).get(0))
+                    .ifPresent(described -> {
+                        if (isConcise()) {
+                            print(preview(described)
+                                    .lines(2 + screen.fit(effects).size()));
+                        } else {
+                            printPreview(described);
+                        }
+                    });
             Confirmation.ask(screen, effects, onCluster("Proceed with the recovery"));
         }
         return super.run();
     }
 
     /** The request has no dry run, so this shows the failures and the held configs that the options apply to. */
+    private Answer preview(MirrorDescription described) {
+        List<TopicSummary> failed = TopicSummary.all(described).stream()
+                .filter(topic -> !topic.failures().isEmpty())
+                .toList();
+        int partitions =
+                failed.stream().mapToInt(topic -> topic.failures().size()).sum();
+        Answer answer = new Answer(screen)
+                .verdict(
+                        failed.isEmpty()
+                                ? "No selected partition is known to have failed."
+                                : Numbers.of(partitions, "partition") + (partitions == 1 ? " has" : " have")
+                                        + " failed in "
+                                        + Numbers.of(failed.size(), "topic") + ": "
+                                        + TopicNotes.names(failed.stream()
+                                                .map(TopicSummary::name)
+                                                .toList()));
+        List<String> selected =
+                TopicSummary.all(described).stream().map(TopicSummary::name).toList();
+        answer.fact(
+                "Selected",
+                selected.isEmpty()
+                        ? "no topic"
+                        : Numbers.of(selected.size(), "topic") + ": " + TopicNotes.names(selected));
+        for (TopicSummary topic : failed) {
+            topic.failures().stream()
+                    .filter(partition -> partition.error() != null)
+                    .forEach(partition -> answer.findings()
+                            .add(
+                                    partition.error().code(),
+                                    topic.name() + "-" + partition.partition(),
+                                    partition.error().cause()));
+        }
+        MirrorRows.status(described.sourceStatus(), described.health())
+                .ifPresent(status -> answer.findings().add("source", "Source", status));
+        return answer;
+    }
+
+    /** As {@link #preview}, but with the state of every partition. */
     private void printPreview(MirrorDescription described) {
         TopicNotes notes = new TopicNotes();
         for (MirrorRows.Row row : MirrorRows.rows(List.of(described))) {

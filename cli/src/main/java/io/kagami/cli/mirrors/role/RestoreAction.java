@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.PrivateApi;
@@ -26,7 +27,7 @@ public final class RestoreAction extends OperationAction {
     private boolean force;
 
     public RestoreAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.RESTORE_MIRROR_TOPICS, "Restored");
+        super(screen, clusters, PrivateApi.RESTORE_MIRROR_TOPICS, Change.RESTORE);
     }
 
     @Override

@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.TopicsAction;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.PrivateApi;
@@ -15,6 +16,6 @@ import picocli.CommandLine.Command;
 public final class ResumeAction extends TopicsAction {
 
     public ResumeAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.RESUME_MIRROR_TOPICS, "Resumed");
+        super(screen, clusters, PrivateApi.RESUME_MIRROR_TOPICS, Change.RESUME);
     }
 }

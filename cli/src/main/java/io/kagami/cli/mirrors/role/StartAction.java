@@ -2,6 +2,7 @@ package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.mirrors.action.TruncationOptions;
 import io.kagami.cli.mirrors.action.WatchOption;
@@ -29,7 +30,7 @@ public final class StartAction extends OperationAction {
     private WatchOption watch;
 
     public StartAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.START_MIRROR_TOPICS, "Started");
+        super(screen, clusters, PrivateApi.START_MIRROR_TOPICS, Change.START);
     }
 
     @Override

@@ -52,9 +52,10 @@ final class StopPreview {
 
     Answer answer(Screen screen) {
         Answer answer = new Answer(screen);
-        List<TopicResult> blocked = having(StatusCode.DRAIN_BLOCKED);
+        List<TopicResult> blocked = change.having(StatusCode.DRAIN_BLOCKED);
         List<TopicResult> stopped = change.accepted().stream()
-                .filter(topic -> forecasts.containsKey(topic.topic()) && !has(topic, StatusCode.DRAIN_BLOCKED))
+                .filter(topic ->
+                        forecasts.containsKey(topic.topic()) && !ChangeScreen.has(topic, StatusCode.DRAIN_BLOCKED))
                 .toList();
         outage.ifPresent(notice -> answer.verdict(Outage.verdict(notice)));
         answer.verdict(verdict(blocked));
@@ -117,7 +118,7 @@ final class StopPreview {
                     forecasts.values().stream().map(StopForecast::offsetsAgeMs).filter(Objects::nonNull));
         }
         List<TopicResult> forwarded = stopped.stream()
-                .filter(topic -> has(topic, StatusCode.FORWARD_ENDS))
+                .filter(topic -> ChangeScreen.has(topic, StatusCode.FORWARD_ENDS))
                 .toList();
         if (!forwarded.isEmpty()) {
             answer.fact(
@@ -135,15 +136,8 @@ final class StopPreview {
         topic.causes().stream()
                 .filter(cause -> !cause.is(StatusCode.STOP_FORECAST) && !cause.is(StatusCode.FORWARD_ENDS))
                 .filter(cause -> !isOutage() || !Outage.explains(cause))
-                .forEach(cause -> findings.add(topic.topic(), cause));
+                .forEach(cause ->
+                        findings.add(cause.code(), topic.topic(), isOutage() ? Outage.text(cause) : cause.text()));
         forecast.findings().forEach((kind, text) -> findings.add(kind, topic.topic(), text));
-    }
-
-    private List<TopicResult> having(StatusCode code) {
-        return change.accepted().stream().filter(topic -> has(topic, code)).toList();
-    }
-
-    private static boolean has(TopicResult topic, StatusCode code) {
-        return topic.causes().stream().anyMatch(cause -> cause.is(code));
     }
 }

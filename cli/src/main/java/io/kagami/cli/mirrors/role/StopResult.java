@@ -1,0 +1,88 @@
+package io.kagami.cli.mirrors.role;
+
+import io.kagami.cli.ledger.ReceiptSummary;
+import io.kagami.cli.mirrors.action.ChangeScreen;
+import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.LossFacts;
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.StatusCode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * The screen for the result of a failover or a drain.
+ *
+ * @param noun "failover" or "drain"
+ */
+public record StopResult(ChangeScreen change, String noun) {
+    /** Reads the latest receipt of each of these topics; empty if that fails. */
+    public interface Receipts {
+        Optional<Map<String, Map<String, Object>>> of(Predicate<String> topics);
+    }
+
+    /** False for a broker that sends only text. */
+    public boolean hasFigures() {
+        return change.accepted().stream().allMatch(topic -> topic.loss() != null);
+    }
+
+    /** Whether topics are still mirrored, and only because a drain has timed out. */
+    boolean hasTimedOut() {
+        List<TopicResult> refused = change.refused();
+        return !refused.isEmpty()
+                && refused.stream().allMatch(topic -> ChangeScreen.has(topic, StatusCode.NOT_DRAINED));
+    }
+
+    public String nextSubcommand() {
+        return change.refused().isEmpty() ? "receipt" : "describe";
+    }
+
+    /** The screen, without the next command. */
+    public Answer answer(Screen screen, Receipts receipts) {
+        List<TopicResult> refused = change.refused();
+        Answer answer = new Answer(screen);
+        if (!refused.isEmpty()) {
+            answer.verdict("The " + noun + " did not complete for " + ChangeScreen.counted(refused));
+        }
+        change.addRefusals(answer.findings());
+        change.addWarnings(answer.findings(), notice -> true);
+        // A topic that was migrated earlier must not be taken for one that this command has stopped.
+        Map<Boolean, List<TopicResult>> earlier = change.accepted().stream()
+                .collect(Collectors.partitioningBy(topic -> ChangeScreen.has(topic, StatusCode.ALREADY_STOPPED)));
+        boolean repeated = earlier.get(false).isEmpty();
+        List<TopicResult> counted = earlier.get(repeated);
+        if (!counted.isEmpty()) {
+            answer.verdict(Numbers.of(counted.size(), "topic") + (counted.size() == 1 ? " is" : " are")
+                    + (repeated ? " already" : "") + " writable: " + ChangeScreen.names(counted));
+            addCost(answer, counted, receipts);
+        }
+        if (!repeated && !earlier.get(true).isEmpty()) {
+            answer.fact("Stopped before", ChangeScreen.names(earlier.get(true)) + "; not changed by this command");
+        }
+        return hasTimedOut() ? answer.fact("Still mirrored", ChangeScreen.names(refused)) : answer;
+    }
+
+    /** The response has the loss. The group offsets and the differences are in the receipts, and otherwise only in its text. */
+    private static void addCost(Answer answer, List<TopicResult> writable, Receipts source) {
+        Map<String, FailoverLoss> losses = new LinkedHashMap<>();
+        writable.forEach(topic -> losses.put(topic.topic(), topic.loss()));
+        LossFacts.addLoss(answer, losses);
+        source.of(losses::containsKey)
+                // An operation that is read later may have been followed by another failover.
+                .filter(receipts ->
+                        losses.keySet().stream().allMatch(topic -> isOf(receipts.get(topic), losses.get(topic))))
+                .ifPresentOrElse(
+                        receipts -> new ReceiptSummary(receipts).addDetails(answer),
+                        () -> ChangeScreen.addNotes(answer.findings(), writable));
+    }
+
+    private static boolean isOf(Map<String, Object> receipt, FailoverLoss loss) {
+        return receipt != null && receipt.get("stoppedAtMs") instanceof Long time && time == loss.stoppedAtMs();
+    }
+}
