@@ -327,7 +327,8 @@ class MirrorsCommandTest {
                 new MirrorResponse((short) 0, null, List.of(new TopicResult("orders", (short) 0, "equal")), List.of()));
         assertThat(shell.run("mirrors", "--stop", "--mirror", "a-to-b", "--topics", "orders", "--drain", "--verbose"))
                 .isZero();
-        assertThat(shell.err()).startsWith("Waiting for lag 0 and the end of direct writes to the source");
+        assertThat(terminal ? shell.out() : shell.err())
+                .contains("Waiting for lag 0 and the end of direct writes to the source");
         if (!terminal) {
             assertThat(shell.patience)
                     .as("a coordinator, partition leaders, the drain, a sync and the stop")
