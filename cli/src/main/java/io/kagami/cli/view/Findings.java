@@ -31,7 +31,13 @@ public final class Findings {
     /** The subjects by kind and finding. */
     private final Map<String, Map<Finding, Set<Subject>>> kinds = new LinkedHashMap<>();
 
+    private Set<String> all = Set.of();
     private String mirror;
+
+    /** Sets the topics that the verdict has named, so that a finding about all of them need not list them again. */
+    public void concern(List<String> topics) {
+        all = Set.copyOf(topics);
+    }
 
     /** Sets the mirror of the suggested commands, which is otherwise that of the running command. */
     public void setMirror(String name) {
@@ -135,10 +141,9 @@ public final class Findings {
     }
 
     private List<String> wrap(Screen screen, Finding finding, Set<Subject> subjects) {
-        String names = subjects.isEmpty()
-                ? ""
-                : TopicNotes.names(
-                                subjects.stream().map(Subject::name).distinct().toList()) + ": ";
+        List<String> distinct = subjects.stream().map(Subject::name).distinct().toList();
+        boolean each = distinct.size() > 1 && all.equals(Set.copyOf(distinct));
+        String names = distinct.isEmpty() ? "" : (each ? "each topic" : TopicNotes.names(distinct)) + ": ";
         CommandContext context = screen.context()
                 .get()
                 .withTopics(subjects.stream()

@@ -120,7 +120,7 @@ public final class MirrorScreen {
         mirror.syncs().forEach(sync -> addFindings(findings, sync));
         mirror.forwards().stream().sorted(ForwardedTopic.worstFirst()).forEach(topic -> topic.notes().stream()
                 .filter(this::hasOwnCause)
-                .forEach(notice -> findings.add(topic.topic(), notice)));
+                .forEach(notice -> Outage.addFinding(findings, topic.topic(), notice, outage)));
     }
 
     private void addFindings(Findings findings, MirrorSync sync) {

@@ -1,5 +1,6 @@
 package io.kagami.cli.mirrors.report;
 
+import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
@@ -39,6 +40,18 @@ public final class Outage {
 
     public static boolean explains(Notice notice) {
         return CONSEQUENCES.stream().anyMatch(notice::is);
+    }
+
+    /** Adds a topic's notice. During an outage no drain can finish, so the advice about one is replaced. */
+    public static void addFinding(Findings findings, String topic, Notice notice, boolean outage) {
+        if (outage && (notice.is(StatusCode.DIRECT_WRITERS) || notice.is(StatusCode.TRANSACTIONAL_WRITERS))) {
+            findings.add(
+                    notice.code(),
+                    topic,
+                    notice.cause() + ". After a failover, restart them with this cluster as bootstrap.servers");
+        } else {
+            findings.add(topic, notice);
+        }
     }
 
     /** The sentence for a notice with the optional value {@code since}. */
