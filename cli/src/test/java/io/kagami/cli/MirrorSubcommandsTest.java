@@ -3,6 +3,7 @@ package io.kagami.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.mirrors.MirrorsCommand;
+import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.DescribeMirrorOperationsResponse;
 import io.kagami.protocol.MirrorMessages.ListClusterMirrorsResponse;
@@ -107,7 +108,7 @@ class MirrorSubcommandsTest {
     @ParameterizedTest
     @CsvSource({"topics, 0", "mirrors --list, 0", "mirrors describe list, 1"})
     void onlyTheNamedSubcommandIsBuilt(String line, int built) {
-        assertThat(MirrorsCommand.commandLine(null, null, List.of(line.split(" ")))
+        assertThat(MirrorsCommand.commandLine(Screen.plain(null, null), null, List.of(line.split(" ")))
                         .getSubcommands())
                 .hasSize(built);
     }
@@ -254,6 +255,22 @@ class MirrorSubcommandsTest {
         assertThat(shell.out().lines()).hasSizeLessThan(24).allMatch(line -> line.length() <= 80);
         assertThat(run("receipt m --by-partition")).isZero();
         assertThat(shell.out().lines()).hasSizeGreaterThan(50);
+    }
+
+    @Test
+    void theTotalOfAReceiptFollowsFromItsRows() {
+        String receipt =
+                """
+                {"topic":"t#","stoppedAtMs":#000,
+                 "partitions":[{"recordsBehind":2,"msBehind":1000,"sourceEndAgeMs":0}]}""";
+        List<String> receipts = IntStream.of(10, 50, 103)
+                .mapToObj(i -> receipt.replace("#", String.valueOf(i)))
+                .toList();
+        shell.cluster.answers.put(
+                PrivateApi.READ_MIRROR_LEDGER, new ReadMirrorLedgerResponse((short) 0, null, receipts, -1, List.of()));
+        shell.live = true;
+        assertThat(run("receipt m --verbose")).as(shell::err).isZero();
+        assertThat(shell.out()).containsPattern("(?m)^\\(.*\\) +6 +1 +0$").contains("1970-01-01T00:00:09Z");
     }
 
     @Test

@@ -327,7 +327,8 @@ class MirrorsCommandTest {
                 new MirrorResponse((short) 0, null, List.of(new TopicResult("orders", (short) 0, "equal")), List.of()));
         assertThat(shell.run("mirrors", "--stop", "--mirror", "a-to-b", "--topics", "orders", "--drain", "--verbose"))
                 .isZero();
-        assertThat(shell.err()).startsWith("Waiting for lag 0 and the end of direct writes to the source");
+        assertThat(terminal ? shell.out() : shell.err())
+                .contains("Waiting for lag 0 and the end of direct writes to the source");
         if (!terminal) {
             assertThat(shell.patience)
                     .as("a coordinator, partition leaders, the drain, a sync and the stop")
@@ -651,7 +652,7 @@ class MirrorsCommandTest {
                         Mirror m: sync of groups: no coordinator
                         Mirror m: sync of groups: 2 groups
                         Mirror m: sync of configs: t: retention.ms
-                        Mirror m: the loss ledger has entries (2 RETENTION_GAP, 1 TRUNCATED); run kagami ledger --mirror m
+                        Mirror m: the loss ledger has entries (2 RETENTION_GAP, 1 TRUNCATED); run `kagami ledger --mirror m`
                         """);
         assertThat(shell.run("mirrors", "--describe", "--json")).isZero();
         assertThat(shell.out()).contains("\"losses\"", "\"RETENTION_GAP\": 2");

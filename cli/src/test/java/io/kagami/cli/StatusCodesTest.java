@@ -11,6 +11,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -71,7 +72,7 @@ class StatusCodesTest {
         MirrorSync sync =
                 configs(new SyncNotes(List.of(StatusCode.ACLS_SYNCED.of(1)), List.of(held, LATER), List.of(warning)));
 
-        assertThat(MirrorRows.remarks(Described.mirror("m", health, List.of(), List.of(sync))))
+        assertThat(MirrorRows.remarks(Described.mirror("m", health, List.of(), List.of(sync)), CommandContext.NONE))
                 .containsExactly(
                         "connected; differs: " + held.text(),
                         "sync of configs: differs: LATER {a=b}",

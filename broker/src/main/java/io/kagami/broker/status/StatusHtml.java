@@ -7,6 +7,7 @@ import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.NodeScrub;
@@ -249,7 +250,15 @@ final class StatusHtml {
                     failure.topic(),
                     failure.partition(),
                     failure.attempts(),
-                    failure.error().cause() + (failure.notes().isEmpty() ? "" : "; " + Notice.join(failure.notes())),
+                    failure.error().cause()
+                            + (failure.notes().isEmpty()
+                                    ? ""
+                                    : "; "
+                                            + Notice.join(
+                                                    failure.notes(),
+                                                    CommandContext.NONE
+                                                            .withMirror(mirror.name())
+                                                            .withTopic(failure.topic()))),
                     remedy.text(failure.error().values()),
                     remedy.command(mirror.name(), failure.topic()));
         }

@@ -20,6 +20,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordHeader;
+import io.kagami.protocol.status.CommandContext;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -111,7 +112,8 @@ final class RoundTrip {
         steps.begin("Planning the push");
         List<TopicResult> plan = command("plan the push of", PrivateApi.PUSH_MIRROR_TOPICS, "dry-run");
         steps.done("Planned the push");
-        PlanLines.of(plan, "    ").forEach(line -> screen.fit(line).forEach(part -> steps.print(screen.dim(part))));
+        PlanLines.of(plan, "    ", CommandContext.NONE)
+                .forEach(line -> screen.fit(line).forEach(part -> steps.print(screen.dim(part))));
         steps.begin("Pushing to Kafka");
         command("push", PrivateApi.PUSH_MIRROR_TOPICS);
         produce(kagami, ORDERS);

@@ -3,10 +3,12 @@ package io.kagami.cli.view;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 
 /** Prints the findings of a plan, a check or a verification. */
 public final class FindingLines {
@@ -15,7 +17,8 @@ public final class FindingLines {
     private FindingLines() {}
 
     /** A blank line, the heading and the findings of one severity; empty if there are none. */
-    public static List<String> section(String heading, List<MirrorFinding> findings, Severity severity) {
+    public static List<String> section(
+            String heading, List<MirrorFinding> findings, Severity severity, CommandContext context) {
         List<MirrorFinding> chosen = findings.stream()
                 .filter(finding -> finding.severity() == severity)
                 .toList();
@@ -23,7 +26,7 @@ public final class FindingLines {
             return List.of();
         }
         List<String> lines = new ArrayList<>(List.of("", heading + ":"));
-        chosen.stream().limit(SHOWN_MAX).forEach(finding -> lines.add("  " + line(finding)));
+        chosen.stream().limit(SHOWN_MAX).forEach(finding -> lines.add("  " + line(finding, context)));
         if (chosen.size() > SHOWN_MAX) {
             lines.add("  and " + (chosen.size() - SHOWN_MAX) + " more; --json lists all");
         }
@@ -31,8 +34,15 @@ public final class FindingLines {
     }
 
     public static String line(MirrorFinding finding) {
+        return line(finding, CommandContext.NONE);
+    }
+
+    private static String line(MirrorFinding finding, CommandContext context) {
         return Printable.text(finding.kind() + ": " + (finding.topic() == null ? "" : "topic " + finding.topic() + ": ")
-                + finding.text());
+                + context.withTopic(finding.topic())
+                        .complete(
+                                finding.text(),
+                                Stream.ofNullable(finding.notice()).toList()));
     }
 
     public static List<Map<String, Object>> json(List<MirrorFinding> findings) {

@@ -1,5 +1,6 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.status.CommandContext;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
 import java.io.PrintStream;
@@ -19,6 +20,7 @@ import java.util.stream.IntStream;
  * @param unicode block characters may be used
  * @param colour colours may be used
  * @param keyboard null unless an operator can reply to a prompt
+ * @param context what the running command knows for the commands in notices
  */
 public record Screen(
         PrintWriter out,
@@ -27,7 +29,8 @@ public record Screen(
         Supplier<TerminalSize> size,
         boolean unicode,
         boolean colour,
-        Keyboard keyboard) {
+        Keyboard keyboard,
+        Supplier<CommandContext> context) {
     /** A screen without a keyboard. */
     public Screen(
             PrintWriter out,
@@ -36,7 +39,7 @@ public record Screen(
             Supplier<TerminalSize> size,
             boolean unicode,
             boolean colour) {
-        this(out, err, live, size, unicode, colour, null);
+        this(out, err, live, size, unicode, colour, null, () -> CommandContext.NONE);
     }
 
     /** A screen of a fixed width and the standard height. */
@@ -57,7 +60,11 @@ public record Screen(
     }
 
     public Screen with(Keyboard other) {
-        return new Screen(out, err, live, size, unicode, colour, other);
+        return new Screen(out, err, live, size, unicode, colour, other, context);
+    }
+
+    public Screen withContext(Supplier<CommandContext> other) {
+        return new Screen(out, err, live, size, unicode, colour, keyboard, other);
     }
 
     /** The screen for a dialogue, which must stay out of redirected output. */
@@ -79,6 +86,30 @@ public record Screen(
         return IntStream.range(0, lines.size())
                 .mapToObj(i -> indent.repeat(i == 0 ? 1 : 2) + lines.get(i))
                 .toList();
+    }
+
+    /**
+     * Prints an error or a warning to standard error. In a terminal, long lines are wrapped at spaces. An indented line stays whole, and so does a
+     * command that follows a colon, so that they can be pasted.
+     */
+    public void printError(String text) {
+        String escaped = TerminalText.escapeLines(text);
+        if (!live) {
+            err.println(escaped);
+            return;
+        }
+        int width = size.get().panelColumns();
+        for (String line : escaped.lines().toList()) {
+            if (line.length() <= width || Character.isWhitespace(line.charAt(0))) {
+                err.println(line);
+                continue;
+            }
+            String[] parts = line.split("(?<=:) (?=kagami )", 2);
+            TextFit.wrapWords(parts[0], width).forEach(err::println);
+            if (parts.length > 1) {
+                err.println("  " + parts[1]);
+            }
+        }
     }
 
     /** Plain text into given writers. */

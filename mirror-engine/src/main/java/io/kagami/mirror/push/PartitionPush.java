@@ -16,6 +16,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.Causes;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
@@ -244,7 +245,9 @@ final class PartitionPush {
         return line.addKeyValue("mirror", id.mirror())
                 .addKeyValue("topic", id.topic())
                 .addKeyValue("partition", id.partition())
-                .addKeyValue("reason", reason.text());
+                .addKeyValue(
+                        "reason",
+                        reason.text(CommandContext.NONE.withMirror(id.mirror()).withTopic(id.topic())));
     }
 
     void onConfirmed(Write write) {

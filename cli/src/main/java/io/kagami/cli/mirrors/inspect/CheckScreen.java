@@ -78,8 +78,9 @@ final class CheckScreen {
                     "Records at risk",
                     LossFacts.records(loss) + (hasProblems() ? "; the problems below may add to that" : ""));
         }
-        LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()).map(ageMs -> orKnown(ageMs, described)));
-        source.ifPresent(state -> answer.fact("Source", Outage.cause(state)));
+        LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()));
+        source.ifPresent(state ->
+                answer.fact("Source", Outage.cause(state, screen.context().get())));
         return withFindings(answer);
     }
 
@@ -96,19 +97,9 @@ final class CheckScreen {
             answer.findings()
                     .add(
                             finding.severity() + kind,
-                            finding.topic(),
-                            (finding.severity() == Severity.WARNING ? "Warning: " : "Problem: ") + finding.text());
+                            (finding.severity() == Severity.WARNING ? "Warning: " : "Problem: "),
+                            finding);
         }
         return answer;
-    }
-
-    /** The check counts only the syncs of the current coordinator. The description also has those of its predecessors, as a receipt does. */
-    private static long orKnown(long ageMs, Optional<MirrorDescription> described) {
-        return ageMs >= 0
-                ? ageMs
-                : described
-                        .map(MirrorDescription::health)
-                        .map(MirrorHealth::offsetsAgeMs)
-                        .orElse(ageMs);
     }
 }

@@ -61,8 +61,11 @@ public final class ListAction extends MirrorAction {
             for (MirrorListing listing : mirrors) {
                 MirrorSummary summary = summaries.get(listing.mirror());
                 (summary == null
-                                ? MirrorRows.status(listing.sourceStatus(), listing.health())
-                                : MirrorRows.status(summary.description()))
+                                ? MirrorRows.status(
+                                        listing.sourceStatus(),
+                                        listing.health(),
+                                        context().withMirror(listing.mirror()))
+                                : MirrorRows.status(summary.description(), context()))
                         .map(status -> "Mirror " + listing.mirror() + ": " + Printable.text(status))
                         .ifPresent(this::printNote);
             }
@@ -77,7 +80,7 @@ public final class ListAction extends MirrorAction {
             wire.describeMirrors(Stream.ofNullable(mirror).toList())
                     .forEach(described -> summaries.put(described.mirror(), new MirrorSummary(described)));
         } catch (Refused e) {
-            screen.err().println("Warning: states and lag are unknown. " + TerminalText.escape(e.getMessage()));
+            screen.printError("Warning: states and lag are unknown. " + TerminalText.escape(e.getMessage()));
         }
         return summaries;
     }

@@ -54,7 +54,7 @@ public final class VerifyAction extends MirrorAction {
             names = "--partitions",
             paramLabel = "N",
             split = ",",
-            description = "Only these partitions, comma-separated.")
+            description = "Compare the records of these partitions only.")
     private Set<Integer> partitions;
 
     @Option(names = "--from-offset", paramLabel = "OFFSET", description = "The first offset to compare.")
@@ -67,7 +67,8 @@ public final class VerifyAction extends MirrorAction {
             names = "--rate",
             paramLabel = "BYTES",
             converter = RateConverter.class,
-            description = "Read at most this much per second from the source, such as 500K or 20M.")
+            description =
+                    "Read at most this much per second from the source, such as 500K or 20M (decimal; default: no limit).")
     private Long rate;
 
     @Option(names = "--compacted", description = "Compare as compacted topics, for those that were compacted earlier.")
@@ -141,10 +142,10 @@ public final class VerifyAction extends MirrorAction {
             lines.add(Json.write(report.json()));
         } else {
             lines.addAll((hasFixedLayout() ? report.fixedTable() : report.table()).lines());
-            lines.addAll(FindingLines.section("Differences", report.findings(), Severity.ERROR));
-            lines.addAll(FindingLines.section("Could not be compared", report.findings(), Severity.UNKNOWN));
+            lines.addAll(FindingLines.section("Differences", report.findings(), Severity.ERROR, context()));
+            lines.addAll(FindingLines.section("Could not be compared", report.findings(), Severity.UNKNOWN, context()));
             lines.addAll(FindingLines.section(
-                    "Not compared, or different as expected", report.findings(this::suggest), Severity.WARNING));
+                    "Not compared, or different as expected", report.findings(), Severity.WARNING, context()));
             lines.addAll(List.of("", report.summary()));
         }
         lines.forEach(screen.out()::println);

@@ -156,14 +156,13 @@ public final class ApplyAction extends MirrorAction {
             // The check of the source repeats the warnings about globs.
             Set<String> warnings = new LinkedHashSet<>(diff.warnings());
             if (!dryRun && !diff.changes().isEmpty()) {
-                warnings.addAll(
-                        SourceReport.of(wire, diff.mirror(), this::suggest).warnings());
+                warnings.addAll(SourceReport.of(wire, diff.mirror(), context()).warnings());
             }
             warnings.forEach(warning -> warn("mirror " + diff.mirror() + ": " + warning));
         }
     }
 
     private void warn(String warning) {
-        screen.err().println("Warning: " + Printable.text(warning));
+        screen.printError("Warning: " + Printable.text(warning));
     }
 }

@@ -9,6 +9,7 @@ import io.kagami.cli.view.Table;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.CommandContext;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -44,7 +45,7 @@ public final class ForwardRows {
     }
 
     /** Names the producers and groups, and the partitions that cannot forward. */
-    public List<String> remarks() {
+    public List<String> remarks(CommandContext context) {
         return PlanLines.of(
                 rows.stream()
                         .map(row -> new TopicResult(
@@ -53,7 +54,8 @@ public final class ForwardRows {
                                 null,
                                 row.topic().notes()))
                         .toList(),
-                "forwarding of ");
+                "forwarding of ",
+                context);
     }
 
     List<Map<String, Object>> json() {

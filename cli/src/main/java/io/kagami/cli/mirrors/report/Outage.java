@@ -1,8 +1,10 @@
 package io.kagami.cli.mirrors.report;
 
+import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -40,6 +42,18 @@ public final class Outage {
         return CONSEQUENCES.stream().anyMatch(notice::is);
     }
 
+    /** Adds a topic's notice. During an outage no drain can finish, so the advice about one is replaced. */
+    public static void addFinding(Findings findings, String topic, Notice notice, boolean outage) {
+        if (outage && (notice.is(StatusCode.DIRECT_WRITERS) || notice.is(StatusCode.TRANSACTIONAL_WRITERS))) {
+            findings.add(
+                    notice.code(),
+                    topic,
+                    notice.cause() + ". After a failover, restart them with this cluster as bootstrap.servers");
+        } else {
+            findings.add(topic, notice);
+        }
+    }
+
     /** The sentence for a notice with the optional value {@code since}. */
     public static String verdict(Notice source) {
         String since = source.values().get("since");
@@ -47,13 +61,13 @@ public final class Outage {
     }
 
     /** The reason and the remedy, without what {@link #verdict} says. */
-    public static String cause(Notice source) {
+    public static String cause(Notice source, CommandContext context) {
         return source.is(StatusCode.SOURCE_UNREACHABLE)
                 ? Printable.text(Stream.of("reason", "advice")
                         .map(source.values()::get)
                         .filter(text -> text != null && !text.isEmpty())
                         .collect(Collectors.joining(". ")))
-                : Printable.text(source.text());
+                : Printable.text(source.text(context));
     }
 
     /** What a failover of the mirrored topics would lose. A recent measurement is not exact once the source is gone. */

@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
+import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.OperationAction;
 import io.kagami.cli.view.Screen;
@@ -24,7 +25,7 @@ public final class PushAction extends OperationAction {
     @Option(names = "--recreate", description = "Salvage, delete and recreate a target topic that cannot be continued.")
     private boolean recreate;
 
-    @Option(names = "--off", description = "End the push and restore the target's configs.")
+    @Option(names = "--off", description = "End the push and restore the target's configs. A later push continues.")
     private boolean off;
 
     @Option(names = "--force", description = "With --off: do not wait for the target.")
@@ -32,11 +33,11 @@ public final class PushAction extends OperationAction {
 
     @Option(
             names = "--accept-config",
-            description = "Push although the topic would exceed retention.bytes on the target.")
+            description = "Push although the topic would exceed retention.bytes on the target. May delete data.")
     private boolean acceptConfig;
 
     public PushAction(Screen screen, Clusters clusters) {
-        super(screen, clusters, PrivateApi.PUSH_MIRROR_TOPICS, "Started pushing");
+        super(screen, clusters, PrivateApi.PUSH_MIRROR_TOPICS, Change.PUSH);
     }
 
     @Override
@@ -60,8 +61,8 @@ public final class PushAction extends OperationAction {
     }
 
     @Override
-    protected String verb() {
-        return off ? "Stopped pushing" : super.verb();
+    protected Change kind() {
+        return off ? Change.PUSH_OFF : super.kind();
     }
 
     @Override

@@ -12,6 +12,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
 import java.util.List;
 import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The result of a command for one pushed topic. */
 final class PushResults {
@@ -31,6 +32,9 @@ final class PushResults {
 
     static TopicResult failed(String topic, Throwable failure) {
         Throwable cause = Causes.of(failure);
+        if (Refused.codeOf(cause) == Errors.INVALID_UPDATE_VERSION.code()) {
+            return TopicResult.of(topic, Errors.INVALID_UPDATE_VERSION, StatusCode.SUPERSEDED.of());
+        }
         return cause instanceof Halt halt
                 ? refused(topic, halt.notice())
                 : new TopicResult(topic, Refused.codeOf(cause), Texts.reason(cause));
