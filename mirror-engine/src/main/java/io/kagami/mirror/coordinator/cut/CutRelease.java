@@ -49,10 +49,10 @@ final class CutRelease {
         logs.forEach(
                 log -> ready.merge(log.id(), log, BinaryOperator.maxBy(Comparator.comparingLong(FinalLog::action))));
         CompletableFuture<Void> result = new CompletableFuture<>();
-        waiting.add(result);
+        waiting.removeIf(CompletableFuture::isDone);
+ waiting.add(result);
         mirror.executor().after(WAIT_MS, () -> {
-            if (waiting.contains(result) && !applying) {
-                waiting.remove(result);
+            if (!result.isDone() && !applying) {
                 String names = Texts.some(
                         missing().stream().map(MirrorPartition::toString).toList());
                 result.completeExceptionally(new Refused(

@@ -1,6 +1,7 @@
 package io.kagami.mirror.coordinator.cut;
 
 import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -18,8 +19,14 @@ public record CutReview(Notice refusal, long ageMs, boolean counted, Map<String,
         return new CutReview(refusal, -1, false, Map.of());
     }
 
-    public long sum(String topic, ToLongFunction<CutPlan> figure) {
+    private long sum(String topic, ToLongFunction<CutPlan> figure) {
         return plans.getOrDefault(topic, List.of()).stream().mapToLong(figure).sum();
+    }
+
+    /** Adds what lies beyond the cut to the loss of an ordinary failover. */
+    public FailoverLoss addTo(FailoverLoss loss, String topic) {
+        long windowMs = loss.windowMs() < 0 ? -1 : Math.max(loss.windowMs(), ageMs);
+        return new FailoverLoss(-1, false, loss.records() + sum(topic, CutPlan::offsets), loss.exact(), windowMs, 0);
     }
 
     public Notice forecast(String topic) {

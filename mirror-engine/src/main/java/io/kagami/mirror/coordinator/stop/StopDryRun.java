@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.stop;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.cut.CutReview;
 import io.kagami.mirror.coordinator.forward.ForwardReport;
 import io.kagami.mirror.coordinator.forward.ForwardReports;
 import io.kagami.mirror.coordinator.operation.TopicResults;
@@ -11,6 +12,7 @@ import io.kagami.mirror.coordinator.stop.core.DrainRound;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.stop.ReceiptText;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LossLedger.Wait;
@@ -27,6 +29,7 @@ import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -66,6 +69,9 @@ final class StopDryRun {
 
     private boolean reporting;
     private Defects defects = Defects.NONE;
+    /** Null unless the failover is a consistent one. */
+    private CutReview cut;
+
     private final Map<MirrorPartition, Long> earlierEnds = new HashMap<>();
 
     StopDryRun(
@@ -190,15 +196,21 @@ final class StopDryRun {
                     List<String> names = topics.stream().map(LocalTopic::name).toList();
                     ForwardReport.unconfirmed(reports, names).forEach(stop.operation()::warn);
                     mirror.whenDone(
-                            listed.thenCompose(done -> syncs.groupsAtStop().find(names, stop.drains())),
+                            listed.thenCompose(done -> reviewCut(topics))
+                                    .thenCompose(done -> syncs.groupsAtStop().find(names, stop.drains())),
                             findings -> {
+                                if (cut != null && cut.refusal() != null) {
+                                    stop.refuse(topics, cut.refusal());
+                                    stop.finish(List.of());
+                                    return;
+                                }
                                 for (LocalTopic topic : topics) {
                                     ForwardReport forwarded = reports.get(topic.name());
                                     stop.add(result(
                                             topic.name(),
                                             stop.drains()
                                                     ? delays(round(rounds, topic, metadata, ends), forwarded, findings)
-                                                    : List.of(),
+                                                    : cut == null ? List.of() : List.of(cut.forecast(topic.name())),
                                             forecast(topic, known, ends, metadata.isPresent()),
                                             forwarded));
                                 }
@@ -207,6 +219,27 @@ final class StopDryRun {
                             },
                             stop.operation()::fail);
                 }));
+    }
+
+    /** An ordinary failover points to the cut, if the mirror has one. */
+    private CompletableFuture<?> reviewCut(List<LocalTopic> topics) {
+        if (stop.isConsistent() && !topics.isEmpty()) {
+            return receipts.cuts()
+                    .review(
+                            topics,
+                            review -> Stages.after(() -> {
+                                cut = review;
+                                if (review.counted()) {
+                                    stop.operation().warn(StatusCode.CUT_COUNTED.of());
+                                }
+                            }));
+        }
+        CutStatus status =
+                stop.drains() || topics.isEmpty() ? null : receipts.cuts().status();
+        if (status != null && status.isProven()) {
+            stop.operation().warn(StatusCode.CUT_AVAILABLE.of(status.ageMs()));
+        }
+        return CompletableFuture.completedFuture(null);
     }
 
     private static DrainRound.Topic round(
@@ -294,7 +327,7 @@ final class StopDryRun {
                 + (exact ? "its lag is " + lag : "its lag is unknown" + ReceiptText.atLeast(known.records())));
         Map<String, String> findings = partitionFindings(parts);
         facts.addAll(findings.values());
-        Long offsetsAgeMs = receipts.offsetsAgeMs(List.of(topic));
+        Long offsetsAgeMs = cut == null ? receipts.offsetsAgeMs(List.of(topic)) : Long.valueOf(cut.ageMs());
         if (offsetsAgeMs != null && !drain) {
             facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
         }
@@ -303,7 +336,9 @@ final class StopDryRun {
                 .ifPresent(text -> findings.put("differences", text));
         FailoverLoss loss =
                 new FailoverLoss(-1, false, Math.max(lag, known.records()), exact, complete ? known.windowMs() : -1, 0);
-        return new StopForecast(topic.partitions(), loss, offsetsAgeMs, findings).toNotice(String.join("; ", facts));
+        return new StopForecast(
+                        topic.partitions(), cut == null ? loss : cut.addTo(loss, topic.name()), offsetsAgeMs, findings)
+                .toNotice(String.join("; ", facts));
     }
 
     private Map<String, String> partitionFindings(List<PartitionStatus> parts) {
@@ -340,7 +375,7 @@ final class StopDryRun {
                 topic,
                 LeftOutRanges.of(mirror, topic, statuses.of(topic.name())),
                 defects.differences(topic.name(), statuses),
-                synced);
+                synced.and(notice -> cut == null || !Receipts.concernsSyncedOffsets(notice)));
         return differences.isEmpty()
                 ? Optional.empty()
                 : Optional.of("as of the last sync" + (stop.drains() ? " (a drain syncs again)" : "") + ": "
