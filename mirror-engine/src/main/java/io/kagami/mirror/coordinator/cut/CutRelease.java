@@ -50,7 +50,7 @@ final class CutRelease {
                 log -> ready.merge(log.id(), log, BinaryOperator.maxBy(Comparator.comparingLong(FinalLog::action))));
         CompletableFuture<Void> result = new CompletableFuture<>();
         waiting.removeIf(CompletableFuture::isDone);
- waiting.add(result);
+        waiting.add(result);
         mirror.executor().after(WAIT_MS, () -> {
             if (!result.isDone() && !applying) {
                 String names = Texts.some(
