@@ -154,7 +154,9 @@ public final class MirrorWorld {
         List<String> differences = new ArrayList<>();
         source.topics.forEach((name, there) -> {
             for (int partition = 0;
-                    partition < there.partitions.size() && !List.of(except).contains(name);
+                    partition < there.partitions.size()
+                            && !name.startsWith("__")
+                            && !List.of(except).contains(name);
                     partition++) {
                 SourceLog log = there.partitions.get(partition);
                 PartitionState state = state(name, partition);

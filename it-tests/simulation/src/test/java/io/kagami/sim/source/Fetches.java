@@ -220,6 +220,9 @@ final class Fetches {
             boolean byName = fetchVersion < 13;
             return data.setErrorCode((byName ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.UNKNOWN_TOPIC_ID).code());
         }
+        if (source.unreadable.contains(topic.name)) {
+            return data.setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
+        }
         SourceLog log = topic.partitions.get(key.partition()).at(node);
         Errors error = source.refusal(SourceApis.leaderError(log, node, asked.currentLeaderEpoch()));
         if (error != Errors.NONE) {
@@ -270,6 +273,9 @@ final class Fetches {
                 continue;
             }
             if (batch.next() > log.shown() || (readCommitted && batch.base() >= log.firstUnstable)) {
+                break;
+            }
+            if (log.delayMs > 0 && batch.decode().maxTimestamp() > env.wallMs() - log.delayMs) {
                 break;
             }
             if (bytes + batch.bytes().length > bytesMax && !(chosen.isEmpty() && atLeastOne)) {

@@ -62,6 +62,12 @@ public final class Source {
     /** What topics without an override of theirs have. */
     public final Map<String, String> defaults = new TreeMap<>();
 
+    /** The topics that the mirror may describe, but not read. */
+    public final Set<String> unreadable = new HashSet<>();
+
+    /** The topics for which Metadata returns this error, as if they were denied or did not exist. */
+    public final Map<String, Errors> hidden = new TreeMap<>();
+
     public Errors configsError = Errors.NONE;
     public Errors metadataError = Errors.NONE;
     public final SourceGroups groups = new SourceGroups();
@@ -277,9 +283,14 @@ public final class Source {
             var row = new MetadataResponseData.MetadataResponseTopic()
                     .setName(name)
                     .setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
-            if (topic != null) {
+            if (hidden.containsKey(name)) {
+                if (names == null) {
+                    continue;
+                }
+                row.setErrorCode(hidden.get(name).code());
+            } else if (topic != null) {
                 row.setTopicId(topic.id)
-                        .setIsInternal(name.equals("__consumer_offsets"))
+                        .setIsInternal(name.equals(Transactions.OFFSETS) || name.equals(Transactions.STATES))
                         .setErrorCode(metadataError.code());
                 for (SourceLog log : topic.partitions) {
                     row.partitions()

@@ -1,5 +1,7 @@
 package io.kagami.sim.source;
 
+import io.kagami.broker.core.group.GroupRecord;
+import io.kagami.broker.core.group.GroupRecords;
 import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.ports.LocalGroups.At;
 import java.util.Comparator;
@@ -11,6 +13,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
@@ -31,6 +34,8 @@ import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchRespon
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseTopics;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.MessageUtil;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
 /** Groups of the simulated source, each with one of its brokers as coordinator. */
@@ -69,11 +74,75 @@ public final class SourceGroups {
     /** The offsets that were returned for each group and partition. */
     private final Map<List<?>, Set<Long>> served = new HashMap<>();
 
+    /** The groups and partitions whose offsets a {@link TransactionalId} has sent and not ended. */
+    private final Set<List<?>> unstable = new HashSet<>();
+
+    /** The partitions of {@code __consumer_offsets}; none without {@link Transactions}. */
+    private List<SourceLog> logs = List.of();
+
+    private Environment env;
+
+    void logTo(Environment environment, List<SourceLog> partitions) {
+        env = environment;
+        logs = partitions;
+    }
+
+    /** The group's partition of {@code __consumer_offsets}. */
+    public SourceLog log(String group) {
+        return logs.get(Math.floorMod(group.hashCode(), logs.size()));
+    }
+
+    /** Returns the record of an offset that a transaction sends. */
+    SimpleRecord prepare(String group, At at, There offset) {
+        unstable.add(List.of(group, at));
+        return encode(group, at, offset);
+    }
+
+    /** @param offset null if the transaction has aborted */
+    void decide(String group, At at, There offset) {
+        unstable.remove(List.of(group, at));
+        if (offset != null) {
+            apply(group, at, offset);
+        }
+    }
+
+    void deleteOffsets(String topic) {
+        committed.forEach((group, offsets) -> List.copyOf(offsets.keySet()).stream()
+                .filter(at -> at.topic().equals(topic))
+                .forEach(at -> {
+                    offsets.remove(at);
+                    append(group, at, null);
+                }));
+    }
+
+    private void append(String group, At at, There offset) {
+        if (!logs.isEmpty()) {
+            log(group).putReplicated(MemoryRecords.withRecords(Compression.NONE, encode(group, at, offset)));
+        }
+    }
+
+    private SimpleRecord encode(String group, At at, There offset) {
+        GroupRecord record = new GroupRecord.Offset(
+                group,
+                at.topic(),
+                at.partition(),
+                offset == null
+                        ? null
+                        : new GroupRecord.Commit(
+                                offset.offset(), offset.leaderEpoch(), offset.metadata(), env.wallMs(), -1));
+        return new SimpleRecord(env.wallMs(), GroupRecords.key(record), GroupRecords.value(record));
+    }
+
     public void commit(String group, String topic, int partition, long offset, int epoch) {
         commit(group, new At(topic, partition), new There(offset, epoch, "of " + group));
     }
 
     private void commit(String group, At at, There offset) {
+        append(group, at, offset);
+        apply(group, at, offset);
+    }
+
+    private void apply(String group, At at, There offset) {
         committed
                 .computeIfAbsent(group, g -> new TreeMap<>(Comparator.comparing(At::toString)))
                 .put(at, offset);
@@ -85,7 +154,7 @@ public final class SourceGroups {
     }
 
     public int coordinator(String group) {
-        return movedTo.getOrDefault(group, 1 + Math.floorMod(group.hashCode(), 3));
+        return movedTo.getOrDefault(group, logs.isEmpty() ? 1 + Math.floorMod(group.hashCode(), 3) : log(group).leader);
     }
 
     DescribeConfigsResult describeConfigs(String group) {
@@ -238,7 +307,7 @@ public final class SourceGroups {
                     .setPartitionIndex(at.partition())
                     .setCommittedOffset(-1);
             There there = offsets.get(at);
-            if (stable && at.equals(pending.get(id))) {
+            if (stable && (at.equals(pending.get(id)) || unstable.contains(List.of(id, at)))) {
                 row.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
             } else if (there != null) {
                 served.computeIfAbsent(List.of(id, at), key -> new HashSet<>()).add(there.offset());

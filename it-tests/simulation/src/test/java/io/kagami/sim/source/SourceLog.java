@@ -16,6 +16,7 @@ import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -54,6 +55,9 @@ public final class SourceLog {
 
     /** First offset of the oldest open transaction. */
     public long firstUnstable = Long.MAX_VALUE;
+
+    /** Fetches get only batches of this age, so that a mirror lags in this partition alone. */
+    public int delayMs;
 
     public int leader;
     public int epoch;
@@ -271,8 +275,7 @@ public final class SourceLog {
     /** Opens or continues a transaction. */
     public void appendTransactional(long producerId) {
         int sequence = sequences.merge(producerId, 1, Integer::sum) - 1;
-        openTransactions.putIfAbsent(producerId, end);
-        firstUnstable = Collections.min(openTransactions.values());
+        openTransaction(producerId);
         put(MemoryRecords.withTransactionalRecords(
                 end,
                 Compression.NONE,
@@ -283,9 +286,22 @@ public final class SourceLog {
                 new SimpleRecord(env.wallMs(), new byte[1], new byte[10])));
     }
 
-    public void endTransaction(long producerId, boolean commit) {
+    /** Precedes each batch of a transaction. An election may have dropped the first one. */
+    void openTransaction(long producerId) {
+        Batch first = history.get(openTransactions.getOrDefault(producerId, -1L));
+        if (first == null || first.decode().producerId() != producerId) {
+            openTransactions.put(producerId, end);
+        }
+        firstUnstable = Collections.min(openTransactions.values());
+    }
+
+    void closeTransaction(long producerId) {
         openTransactions.remove(producerId);
         firstUnstable = openTransactions.isEmpty() ? Long.MAX_VALUE : Collections.min(openTransactions.values());
+    }
+
+    public void endTransaction(long producerId, boolean commit) {
+        closeTransaction(producerId);
         EndTransactionMarker marker =
                 new EndTransactionMarker(commit ? ControlRecordType.COMMIT : ControlRecordType.ABORT, 0);
         put(MemoryRecords.withEndTransactionMarker(end, env.wallMs(), epoch, producerId, (short) 0, marker));
@@ -301,6 +317,26 @@ public final class SourceLog {
                 batch.baseOffset(), batch.nextOffset(), batch.partitionLeaderEpoch(), bytes(records), newest, null);
         put(newest);
         end = newest.next;
+    }
+
+    /** Appends one batch that no election drops, and returns its base offset. */
+    long putReplicated(MemoryRecords records) {
+        MutableRecordBatch batch = records.batches().iterator().next();
+        batch.setLastOffset(end + batch.lastOffset() - batch.baseOffset());
+        batch.setPartitionLeaderEpoch(epoch);
+        put(records);
+        replicated = Long.MAX_VALUE;
+        return batch.baseOffset();
+    }
+
+    /** Replaces a batch by what a cleaner has left of it. */
+    void rewrite(Batch batch, MemoryRecords kept) {
+        if (kept.sizeInBytes() == 0) {
+            batch.origin.removed = true;
+            history.remove(batch.base);
+        } else if (kept.sizeInBytes() < batch.bytes.length) {
+            put(new Batch(batch.base, batch.next, batch.epoch, bytes(kept), batch.before, batch.origin));
+        }
     }
 
     /** Drops the batches from this offset on, as a replica that never had them. */

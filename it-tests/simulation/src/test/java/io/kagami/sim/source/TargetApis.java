@@ -245,8 +245,7 @@ record TargetApis(Source source, Target target, int self) {
             source.env.note(name + " is deleted");
             source.topics.remove(name);
             source.configs.remove(name);
-            source.groups.committed.values().forEach(offsets -> offsets.keySet()
-                    .removeIf(at -> at.topic().equals(name)));
+            source.groups.deleteOffsets(name);
         }
         return new DeletableTopicResult().setName(name).setErrorCode(error.code());
     }
