@@ -13,4 +13,9 @@ public record CutStatus(long ageMs, boolean counted, List<Notice> notes) {
     public boolean isProven() {
         return ageMs >= 0;
     }
+
+    /** The age as a duration, rounded up. */
+    public String age() {
+        return LossText.durationRoundedUp(ageMs);
+    }
 }

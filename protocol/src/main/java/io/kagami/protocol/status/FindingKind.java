@@ -16,6 +16,8 @@ public enum FindingKind {
     COMPACTION,
     /** Topic configs that differ from the source's. */
     CONFIG,
+    /** The cut for a consistent failover. */
+    CUT,
     /** Damaged offsets or files. */
     DAMAGE,
     /** A topic that the source has deleted. */

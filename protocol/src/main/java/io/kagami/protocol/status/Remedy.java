@@ -48,6 +48,8 @@ public enum Remedy {
             "To delete them and continue at the source's log start offset, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`"),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
     FAIL_OVER_WITHOUT_CUT("A failover without --consistent remains possible"),
+    KEEP_CUT(
+            "Set the mirror config failover.consistent=true, and allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
     ALLOW_INTERNAL_TOPICS("Allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
     ALLOW_OR_EXCLUDE_GROUPS("Allow it for the mirror's principal, or add them to groups.exclude"),
     REDUCE_CUT("Remove the lag, or add groups to groups.exclude"),

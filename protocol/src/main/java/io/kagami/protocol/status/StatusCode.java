@@ -55,12 +55,18 @@ public enum StatusCode {
     CUT_LOG_UNREADABLE(
             "the log of {partition} cannot be compared with the cut: {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_NOT_REACHED("no partition becomes writable before these have reached the cut: {partitions}"),
+    CUT_RECOMMENDED(
+            "these topics have transactional producers, whose work a failover can tear or repeat: {names}",
+            Remedy.KEEP_CUT),
+    CUT_PRODUCERS_UNKNOWN("it is not known whether transactions are written to the topics: {reason}"),
+    CUT_ABSENT("a failover could tear or repeat transactions, because it has no consistent cut<: {reason}>"),
+    CUT_OLD("the consistent cut is {age} old, so a failover to it would drop more than the accepted lag<: {reason}>"),
     CUT_AVAILABLE(
-            "the mirror has a consistent cut, which is {ageMs} ms old; without --consistent, transactions can be torn or repeated"),
-    CUT_FORECAST("the cut is {ageMs} ms old; {commits} committed transactions, counted per partition, would be dropped;"
+            "the mirror has a consistent cut, which is {age} old; without --consistent, transactions can be torn or repeated"),
+    CUT_FORECAST("the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped;"
             + " {offsets} offsets ({bytes} bytes) with {plainRecords} plain records would be truncated"),
     CUT_COUNTED(
-            "for transaction version 1, it assumes that the source wrote no late duplicate marker and had no stale leader"),
+            "for transaction version 1, the cut assumes that the source wrote no late duplicate marker and had no stale leader"),
     CUT_MISSED("the failover did not reach the consistent cut, so transactions can be torn or repeated<: {reason}>"),
     CUT_GROUPS_UNSET("these groups had no offset at the cut, so their auto.offset.reset applies: {groups}"),
 

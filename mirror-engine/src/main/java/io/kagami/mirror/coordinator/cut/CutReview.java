@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.cut;
 
 import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -30,11 +31,13 @@ public record CutReview(Notice refusal, long ageMs, boolean counted, Map<String,
     }
 
     public Notice forecast(String topic) {
-        return StatusCode.CUT_FORECAST.of(
-                ageMs,
-                sum(topic, CutPlan::commits),
-                sum(topic, CutPlan::offsets),
-                sum(topic, CutPlan::bytes),
-                sum(topic, CutPlan::plainRecords));
+        return StatusCode.CUT_FORECAST
+                .of(
+                        LossText.durationRoundedUp(ageMs),
+                        sum(topic, CutPlan::commits),
+                        sum(topic, CutPlan::offsets),
+                        sum(topic, CutPlan::bytes),
+                        sum(topic, CutPlan::plainRecords))
+                .with("ageMs", ageMs);
     }
 }

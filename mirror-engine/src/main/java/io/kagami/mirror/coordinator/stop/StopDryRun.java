@@ -237,7 +237,7 @@ final class StopDryRun {
         CutStatus status =
                 stop.drains() || topics.isEmpty() ? null : receipts.cuts().status();
         if (status != null && status.isProven()) {
-            stop.operation().warn(StatusCode.CUT_AVAILABLE.of(status.ageMs()));
+            stop.operation().warn(StatusCode.CUT_AVAILABLE.of(status.age()).with("ageMs", status.ageMs()));
         }
         return CompletableFuture.completedFuture(null);
     }
