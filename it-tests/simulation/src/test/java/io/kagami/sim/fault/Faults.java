@@ -109,6 +109,20 @@ public final class Faults {
         });
     }
 
+    /** Kills the node at once, unless another fault has it, and starts it again soon. Does not wait. */
+    public void kill(Node node) {
+        if (claimed.add(node)) {
+            active++;
+            world.scheduler().after(0, () -> {
+                hold(random.nextInt(4 * SHORT_MS), () -> false);
+                node.start();
+                claimed.remove(node);
+                active--;
+            });
+            node.kill();
+        }
+    }
+
     /** Ends the active faults early, and waits until they have started their nodes. The cluster may not have recovered yet. */
     public void end() {
         ending = true;

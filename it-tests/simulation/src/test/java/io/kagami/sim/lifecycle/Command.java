@@ -12,6 +12,7 @@ enum Command {
     RECOVER(PrivateApi.RECOVER_MIRROR_TOPICS, null, "truncate-local", "from-scratch"),
     RECOPY(PrivateApi.RECOVER_MIRROR_TOPICS, "recopy"),
     FAILOVER(PrivateApi.STOP_MIRROR_TOPICS, null, "force"),
+    CONSISTENT(PrivateApi.STOP_MIRROR_TOPICS, "consistent", "force"),
     DRAIN(PrivateApi.STOP_MIRROR_TOPICS, "drain"),
     RESTORE(PrivateApi.RESTORE_MIRROR_TOPICS, null),
     FORWARD(PrivateApi.FORWARD_MIRROR_TOPICS, null),
@@ -27,6 +28,8 @@ enum Command {
     EXCLUDE,
     INCLUDE,
     THROTTLE,
+    /** Sets or resets {@code failover.consistent}. */
+    KEEP_CUT,
     /** Stores all filters at once, and creates the mirror if it was deleted. */
     APPLY;
 

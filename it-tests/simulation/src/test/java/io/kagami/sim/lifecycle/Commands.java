@@ -27,6 +27,7 @@ import org.apache.kafka.common.TopicPartition;
 /** Sends the operator's orders, and compares checks and dry runs with what happens. */
 final class Commands {
     static final String THROTTLE = "throttle.rate";
+    static final String KEEP_CUT = "failover.consistent";
     static final String EXCLUDE = "topics.exclude";
 
     /** For this long after its last measurement, the check counts an idle partition as lag 0. */
@@ -40,6 +41,15 @@ final class Commands {
     /** A dry run does not predict whether a lag ends in time. */
     private static final Set<StatusCode> TIMEOUTS = Set.of(StatusCode.NOT_DRAINED, StatusCode.NOT_HANDED_OVER);
 
+    /** A cut can be proven, or replace an unusable one, between a dry run and its command. */
+    private static final Set<StatusCode> UNTIL_NEXT_CUT = Set.of(
+            StatusCode.CUT_UNPROVEN,
+            StatusCode.CUT_OMITS_TOPICS,
+            StatusCode.CUT_TOPICS_STOPPED,
+            StatusCode.CUT_LOG_CLEANED,
+            StatusCode.CUT_LOG_TRUNCATED);
+
+    final CutOrders cutOrders;
     private final LifecycleWorld world;
     private final Operator operator;
     private final History history;
@@ -50,6 +60,7 @@ final class Commands {
 
     Commands(LifecycleWorld world, History history, Traffic traffic, SourceAudit sourceAudit) {
         this.world = world;
+        this.cutOrders = new CutOrders(world);
         this.operator = world.mirror.operator;
         this.history = history;
         this.traffic = traffic;
@@ -89,6 +100,7 @@ final class Commands {
             case EXCLUDE -> note(order, operator.alter(EXCLUDE, world.random.nextInt(3) == 0 ? null : topics));
             case INCLUDE -> note(order, operator.alter("topics.include", world.random.nextBoolean() ? "t.*" : topics));
             case THROTTLE -> note(order, operator.alter(THROTTLE, world.random.nextBoolean() ? null : "300"));
+            case KEEP_CUT -> note(order, operator.alter(KEEP_CUT, world.random.nextBoolean() ? null : "true"));
             case APPLY -> apply(anyFilters(order), order.isDryRun());
             default -> send(order);
         }
@@ -121,7 +133,11 @@ final class Commands {
         sourceAudit.onOrder(order);
         Supplier<MirrorResponse> request =
                 () -> note(order, operator.command(order.command().api, order.request("order-" + ++sent)));
-        return order.command() == Command.DRAIN && !order.isDryRun() ? traffic.drain(request) : request.get();
+        return switch (order.isDryRun() ? Command.CHECK : order.command()) {
+            case DRAIN -> traffic.drain(request);
+            case CONSISTENT -> cutOrders.watch(request);
+            default -> request.get();
+        };
     }
 
     private <T> T note(Object order, T response) {
@@ -231,7 +247,8 @@ final class Commands {
                 Invariant.READINESS,
                 () -> "The check has passed, but the failover gets " + result);
         for (String name : unchanged ? order.topics() : List.<String>of()) {
-            boolean timedOut = TargetWorld.codes(result).stream().anyMatch(TIMEOUTS::contains)
+            boolean timedOut = TargetWorld.codes(preview).stream().anyMatch(UNTIL_NEXT_CUT::contains)
+                    || TargetWorld.codes(result).stream().anyMatch(TIMEOUTS::contains)
                     || (TargetWorld.codes(result).contains(StatusCode.FORWARD_UNAVAILABLE) && lags(name));
             world.require(
                     (errorOf(preview, name) == 0) == (errorOf(result, name) == 0) || timedOut,

@@ -222,7 +222,7 @@ final class History {
                     Invariant.HONEST_RECEIPT,
                     () -> partition + " has a loss that its offsets contradict: " + row);
             world.require(
-                    receipt.forced() || end >= stop.copied.getOrDefault(partition, 0L),
+                    receipt.forced() || keptOrSalvagedEnd(receipt, row) >= stop.copied.getOrDefault(partition, 0L),
                     Invariant.GUARDED_FAILOVER,
                     () -> partition + " was copied up to " + stop.copied.get(partition) + ", and fails over with "
                             + row);
@@ -237,6 +237,14 @@ final class History {
                 world.outcomes.accept(Outcome.LOSSY_FAILOVER);
             }
         }
+    }
+
+    /** A consistent failover needs no {@code --force} for what lies beyond its cut. */
+    private long keptOrSalvagedEnd(Receipt receipt, Receipt.PartitionReceipt row) {
+        return world.mirror.auditor.stores().ledger(receipt.topicId(), row.partition()).stream()
+                .filter(entry -> entry.kind() == LedgerEntry.Kind.BEYOND_CUT && entry.mark() == receipt.stopId())
+                .mapToLong(entry -> entry.lastOffset() + 1)
+                .reduce(row.lastMirroredOffset(), Math::max);
     }
 
     /** The receipt's ages count from the partition's stop, which follows the command's. */

@@ -61,13 +61,30 @@ class LifecycleMutantsTest extends MutantSuite {
                     edit(
                             "mirror/core/role/RoleRules",
                             "case PAUSE, RECOPY -> refused(StatusCode.TOPIC_FORWARDED.of()); case EXCLUDE, FORWARD ->",
-                            "case RECOPY -> refused(StatusCode.TOPIC_FORWARDED.of()); case FORWARD ->")));
+                            "case RECOPY -> refused(StatusCode.TOPIC_FORWARDED.of()); case FORWARD ->")),
+            cutMutant(
+                    "the cut keeps a commit that is not whole",
+                    edit("mirror/coordinator/cut/core/CutTracker", "&& isWhole(commit)", "")),
+            cutMutant(
+                    "the cut keeps a commit out of order",
+                    edit("mirror/coordinator/cut/core/CutTracker", "&& isInOrder(commit)", "")),
+            cutMutant(
+                    "the cut keeps a commit without its input",
+                    edit("mirror/coordinator/cut/core/CutTracker", "&& hasInput(commit)", "")),
+            cutMutant(
+                    "a failover to the cut appends no COMMIT",
+                    edit("mirror/leader/CutSteps", "cut.committed().isEmpty()", "true")));
 
     LifecycleMutantsTest() {
         super(ALL);
     }
 
     private static Mutant mutant(String name, Invariant expected, Mutant.Edit... edits) {
-        return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.run(seed, outcome -> {}), List.of(edits));
+        return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.run(seed, outcome -> {}, new CutTally()), List.of(edits));
+    }
+
+    private static Mutant cutMutant(String name, Mutant.Edit edit) {
+        return new Mutant(
+                name, Set.of(Invariant.CONSISTENT_CUT), seed -> LifecycleSwarm.runBrief(seed, new CutTally()), List.of(edit));
     }
 }

@@ -1,5 +1,9 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.sim.cut.Pipelines;
+import io.kagami.sim.cut.CutAudit;
+import java.util.random.RandomGenerator;
+import java.util.ArrayList;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.mirror.Operator;
@@ -23,6 +27,9 @@ final class LifecycleSwarm {
     private static final int RESPONSE_MS_MAX = 12_000;
     private static final int FAULTS_MS = 30_000;
 
+    private static final int BRIEF_STEPS = 4;
+    private static final int BRIEF_FAULTS_MS = 3_000;
+
     /** Discovery and the syncs have followed the last command by then. */
     private static final long SETTLE_MS = 2_500;
 
@@ -39,10 +46,12 @@ final class LifecycleSwarm {
     private final ReadBack readBack;
     private final Group group;
     private final KagamiProducer probe;
+    private final boolean brief;
     private boolean faultsRun;
     private String topic = LifecycleWorld.TOPICS.get(0);
 
-    private LifecycleSwarm(LifecycleWorld world) {
+    private LifecycleSwarm(LifecycleWorld world, boolean brief) {
+        this.brief = brief;
         this.world = world;
         this.mix = world.mix;
         this.random = world.random;
@@ -61,12 +70,89 @@ final class LifecycleSwarm {
     }
 
     /** Returns the hash of the run. */
-    static long run(long seed, Consumer<Outcome> outcomes) {
+    static long run(long seed, Consumer<Outcome> outcomes, CutTally tally) {
+        return run(seed, false, outcomes, tally);
+    }
+
+    /** A short seed with the pipelines, which leads straight to a failover of the whole mirror. */
+    static long runBrief(long seed, CutTally tally) {
+        return run(seed, true, outcome -> {}, tally);
+    }
+
+    private static long run(long seed, boolean brief, Consumer<Outcome> outcomes, CutTally tally) {
         return World.run(seed, simulated -> {
-            Mix mix = Mix.draw(seed, simulated.scheduler().newRandom());
+            RandomGenerator random = simulated.scheduler().newRandom();
+            Mix mix = brief ? Mix.drawBrief(random) : Mix.draw(seed, random);
             simulated.describe(mix.toString());
-            new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcomes)).run();
+            LifecycleSwarm swarm = new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcomes), brief);
+            if (brief) {
+                swarm.runBrief();
+            } else {
+                swarm.run();
+            }
+            tally.add(seed, swarm.cutFacts());
         });
+    }
+
+    private List<String> cutFacts() {
+        List<String> facts = new ArrayList<>(commands.cutOrders.facts);
+        if (world.cutAudit != null) {
+            world.cutAudit.facts().forEach(fact -> facts.add(fact.name()));
+        }
+        if (facts.contains(CutAudit.Fact.CUT.name())) {
+            world.outcomes.accept(Outcome.CUT);
+        }
+        return facts;
+    }
+
+    /** In some seeds, the topics then follow the source again, for a second failover. */
+    private void runBrief() {
+        Disaster disaster = new Disaster(world, commands, faults);
+        startApplications();
+        world.mirror.startMirror();
+        failOverSoon(disaster);
+        if (random.nextInt(6) == 0) {
+            world.source.startAll();
+            commands.start(
+                    random.nextBoolean()
+                            ? new Order(Command.RESTORE, world.topics(), List.of(), Order.TIMEOUT_MS)
+                            : new Order(Command.START, world.topics(), List.of("truncate-local"), Order.TIMEOUT_MS));
+            commands.awaitIdle();
+            traffic.release();
+            failOverSoon(disaster);
+        }
+        LifecycleWorld.TOPICS.stream()
+                .filter(name -> world.role(name) == Role.WRITABLE)
+                .forEach(readBack::check);
+    }
+
+    private void failOverSoon(Disaster disaster) {
+        world.pipelines.delayFetches(Mix.pick(random, List.of(0, 1_000, 2_000)));
+        world.mirror.run(SETTLE_MS);
+        int faultsFrom = random.nextInt(BRIEF_STEPS);
+        for (int step = 0; step < BRIEF_STEPS; step++) {
+            if (step == faultsFrom) {
+                startFaults(BRIEF_FAULTS_MS);
+            }
+            step();
+        }
+        disaster.strike();
+        sourceFaults.end();
+        faults.end();
+        awaitEndOfFaults();
+        commands.awaitIdle();
+        disaster.complete();
+        faults.end();
+        Health.awaitRecovery(world.simulated);
+        world.cutAudit.readBack();
+    }
+
+    private void awaitEndOfFaults() {
+        world.simulated.await(
+                Faults.RECOVERY_MS, () -> !faultsRun && sourceFaults.haveEnded(), () -> "The faults do not end");
+        faults.repairAll();
+        traffic.hold();
+        Health.awaitRecovery(world.simulated);
     }
 
     private void run() {
@@ -79,18 +165,17 @@ final class LifecycleSwarm {
         int faultsFrom = random.nextInt(STEPS * 2 / 3);
         for (int step = 0; step < STEPS; step++) {
             if (step == faultsFrom) {
-                startFaults();
+                startFaults(FAULTS_MS);
             }
             step();
         }
-        world.simulated.await(
-                Faults.RECOVERY_MS, () -> !faultsRun && sourceFaults.haveEnded(), () -> "The faults do not end");
-        faults.repairAll();
-        traffic.hold();
-        Health.awaitRecovery(world.simulated);
+        awaitEndOfFaults();
         liftThrottle();
         commands.awaitIdle();
         Health.awaitRecovery(world.simulated);
+        if (world.cutAudit != null) {
+            world.cutAudit.readBack();
+        }
         // The operator's file has no throttle and excludes nothing.
         commands.apply(Map.of(), false);
         for (String name : LifecycleWorld.TOPICS) {
@@ -113,13 +198,16 @@ final class LifecycleSwarm {
                     new SourceProducer(world, history, traffic, kind)::step);
         }
         traffic.start(group.applications.client.process(), group::step);
+        if (world.pipelines != null) {
+            world.mirror.run(SETTLE_MS / 2 + random.nextInt(STEP_MS_MAX));
+        }
     }
 
-    private void startFaults() {
+    private void startFaults(int durationMs) {
         faultsRun = true;
         world.source.env.after(0, () -> {
             world.simulated.nodes().forEach(node -> node.metadata().slow(mix.metadataFlushMs()));
-            faults.run(FAULTS_MS);
+            faults.run(durationMs);
             faults.end();
             faults.corruption().heal();
             faultsRun = false;
@@ -128,12 +216,14 @@ final class LifecycleSwarm {
 
     private void step() {
         world.mirror.run(random.nextInt(STEP_MS_MAX));
-        if (faultsRun && !mix.sourceFaults().isEmpty() && random.nextInt(3) == 0) {
+        if ((faultsRun || brief) && !mix.sourceFaults().isEmpty() && random.nextInt(3) == 0) {
             sourceFaults.start(Mix.pick(random, mix.sourceFaults()));
         }
         evictFiles();
         Order order = draw();
-        if (order.command().hasDryRun() && isCalm() && random.nextInt(3) == 0) {
+        if (brief) {
+            commands.start(order);
+        } else if (order.command().hasDryRun() && isCalm() && random.nextInt(3) == 0) {
             rehearse(order);
         } else {
             commands.start(order.command().hasDryRun() && random.nextInt(10) == 0 ? order.dryRun() : order);
@@ -156,11 +246,17 @@ final class LifecycleSwarm {
     /** Most orders are for the topic of the previous one, so that they meet its unfinished work. */
     private Order draw() {
         topic = random.nextInt(4) == 0 ? Mix.pick(random, LifecycleWorld.TOPICS) : topic;
-        Command command =
-                Mix.pick(random, random.nextInt(5) < 2 ? world.role(topic).exits() : mix.commands());
+        Command command = Mix.pick(
+                random, !brief && random.nextInt(5) < 2 ? world.role(topic).exits() : mix.commands());
+        List<String> topics = random.nextInt(5) == 0 ? LifecycleWorld.TOPICS : List.of(topic);
+        if (world.pipelines != null && random.nextInt(brief ? 2 : 4) == 0) {
+            String name = Mix.pick(random, Pipelines.TOPICS);
+            command = brief ? command : Mix.pick(random, world.role(name).exitsOfPipelines());
+            topics = world.role(name) == Role.MIRRORED ? List.of(name) : Pipelines.TOPICS;
+        }
         return new Order(
                 command,
-                random.nextInt(5) == 0 ? LifecycleWorld.TOPICS : List.of(topic),
+                command == Command.CONSISTENT && random.nextInt(5) > 0 ? world.topics() : topics,
                 command.permissions.isEmpty() || random.nextBoolean()
                         ? List.of()
                         : List.of(Mix.pick(random, command.permissions)),
@@ -186,7 +282,8 @@ final class LifecycleSwarm {
 
             commands.rehearse(order);
             order.topics().stream()
-                    .filter(name -> world.role(name) == Role.WRITABLE
+                    .filter(name -> LifecycleWorld.TOPICS.contains(name)
+                            && world.role(name) == Role.WRITABLE
                             && history.lastStop(name).orElseThrow().receipt != null)
                     .forEach(this::check);
         }

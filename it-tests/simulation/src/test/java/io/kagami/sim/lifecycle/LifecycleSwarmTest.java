@@ -1,14 +1,39 @@
 package io.kagami.sim.lifecycle;
 
+import static org.assertj.core.api.Assertions.assertThat;
+import io.kagami.sim.cut.CutAudit.Fact;
+import java.util.List;
+import java.util.ArrayList;
 import io.kagami.sim.Seeds;
 import org.junit.jupiter.api.Test;
 
 class LifecycleSwarmTest {
     static final int SEEDS = 12;
     private static final int SEEDS_MAX = 50;
+    private static final int BRIEF_SEEDS = 10;
 
     @Test
     void applicationsGetWhatTheyWereToldWhateverTheOperatorDoes() {
-        Seeds.explore(SEEDS, SEEDS_MAX, Outcome.class, LifecycleSwarm::run);
+        CutTally tally = new CutTally();
+        try {
+            Seeds.explore(SEEDS, SEEDS_MAX, Outcome.class, (seed, reached) -> LifecycleSwarm.run(seed, reached, tally));
+        } finally {
+            System.out.println(tally);
+        }
+    }
+
+    @Test
+    void noReceiptClaimsACutFalsely() {
+        CutTally tally = new CutTally();
+        List<Long> hashes = new ArrayList<>();
+        try {
+            Seeds.forEach(BRIEF_SEEDS, seed -> hashes.add(LifecycleSwarm.runBrief(seed, tally)));
+        } finally {
+            System.out.println(tally);
+        }
+        if (!Seeds.chosen()) {
+            Seeds.requireReplay(hashes, seed -> LifecycleSwarm.runBrief(seed, tally));
+            assertThat(tally.counts()).containsKeys(Fact.CUT.name(), Fact.TRUNCATED.name());
+        }
     }
 }

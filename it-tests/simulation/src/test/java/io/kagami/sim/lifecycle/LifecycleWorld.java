@@ -1,5 +1,9 @@
 package io.kagami.sim.lifecycle;
 
+import java.util.stream.Stream;
+import io.kagami.sim.source.Transactions;
+import io.kagami.sim.cut.Pipelines;
+import io.kagami.sim.cut.CutAudit;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.sim.client.ReadCommitted;
@@ -22,7 +26,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
 
-/** Two topics, a mirror, and a source that accepts writes. */
+/** Two topics, a mirror, and a source that accepts writes. In some seeds, the mirror has the topics of the {@link Pipelines} too. */
 final class LifecycleWorld {
     static final List<String> TOPICS = List.of("t0", "t1");
     static final List<TopicPartition> PARTITIONS =
@@ -34,6 +38,12 @@ final class LifecycleWorld {
     final MirrorWorld mirror;
     final Source source;
     final Target target;
+    final Transactions transactions;
+
+    /** Null unless the seed has them, as is their audit. */
+    final Pipelines pipelines;
+
+    final CutAudit cutAudit;
     final Random random;
     final Consumer<Outcome> outcomes;
 
@@ -49,7 +59,13 @@ final class LifecycleWorld {
         this.mirror = new MirrorWorld(simulated, mix.nodes(), mix.serverSettings());
         this.source = mirror.source;
         this.target = new Target(source);
+        this.transactions = new Transactions(source);
+        this.pipelines = mix.pipelines() == null ? null : new Pipelines(mirror, target, transactions, mix.pipelines());
+        this.cutAudit = pipelines == null ? null : new CutAudit(mirror, pipelines, mix.faults());
         this.random = mirror.random;
+        if (mix.keepsCut()) {
+            mirror.configs.put(Commands.KEEP_CUT, "true");
+        }
         mirror.auditor.allowInFlight(PATIENCE_MS);
         mirror.configs.put("groups.sync.interval.ms", "2000");
         for (String topic : TOPICS) {
@@ -60,6 +76,18 @@ final class LifecycleWorld {
 
     static List<TopicPartition> partitions(String topic) {
         return PARTITIONS.stream().filter(each -> each.topic().equals(topic)).toList();
+    }
+
+    /** All that the mirror may have. */
+    List<String> topics() {
+        return pipelines == null
+                ? TOPICS
+                : Stream.concat(TOPICS.stream(), Pipelines.TOPICS.stream()).toList();
+    }
+
+    /** Draws the options that choose how a failover treats offsets. */
+    List<String> failoverOptions(Command command) {
+        return List.of();
     }
 
     long nowMs() {

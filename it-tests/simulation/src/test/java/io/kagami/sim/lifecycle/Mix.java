@@ -1,5 +1,7 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.sim.cut.Pipelines;
+import io.kagami.sim.cut.PipelineMix;
 import io.kagami.sim.fault.Corruption;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.runtime.Threshold;
@@ -24,6 +26,8 @@ import java.util.stream.Stream;
  * @param sharesIdRange whether the source's producer IDs lie in the range from which Kagami allocates
  * @param throttled whether the mirror begins with a throttle that keeps it behind
  * @param evictsFiles whether the files of segments are closed between the steps
+ * @param keepsCut whether the mirror begins with {@code failover.consistent=true}
+ * @param pipelines null without them
  */
 record Mix(
         int nodes,
@@ -37,7 +41,22 @@ record Mix(
         boolean throttled,
         Set<Threshold> lowered,
         boolean evictsFiles,
-        int segmentMs) {
+        int segmentMs,
+        boolean keepsCut,
+        PipelineMix pipelines) {
+
+    /** What a brief seed does before its failover. Some of these commands cost the cut. */
+    private static final List<Command> BRIEF = List.of(
+            Command.PAUSE,
+            Command.RESUME,
+            Command.RESUME,
+            Command.RECOVER,
+            Command.THROTTLE,
+            Command.CHECK,
+            Command.APPLY);
+
+    private static final List<Command> BRIEF_AND_RARE = List.of(
+            Command.FAILOVER, Command.CONSISTENT, Command.RECOPY, Command.FORWARD, Command.EXCLUDE, Command.KEEP_CUT);
 
     static Mix draw(long seed, RandomGenerator random) {
         int nodes = pick(random, List.of(1, 3));
@@ -50,6 +69,7 @@ record Mix(
         for (Command command : Command.values()) {
             commands.addAll(Collections.nCopies(pick(random, List.of(1, 1, 1, 6)), command));
         }
+        boolean hasPipelines = random.nextInt(4) == 0;
         return new Mix(
                 nodes,
                 nodes == 1 ? 1 : pick(random, List.of(1, 2)),
@@ -64,7 +84,33 @@ record Mix(
                 random.nextBoolean(),
                 Set.copyOf(some(random, Threshold.values())),
                 random.nextBoolean(),
-                pick(random, List.of(3_000, 600_000)));
+                pick(random, List.of(3_000, 600_000)),
+                hasPipelines || random.nextInt(3) == 0,
+                hasPipelines ? PipelineMix.draw(random, 4) : null);
+    }
+
+    /** For a seed that spends its time before and during a failover of the whole mirror. */
+    static Mix drawBrief(RandomGenerator random) {
+        int nodes = pick(random, List.of(1, 3));
+        List<Command> commands = new ArrayList<>(BRIEF);
+        if (random.nextInt(3) == 0) {
+            commands.addAll(Collections.nCopies(3, pick(random, BRIEF_AND_RARE)));
+        }
+        return new Mix(
+                nodes,
+                nodes == 1 ? 1 : pick(random, List.of(1, 2)),
+                commands,
+                random.nextBoolean() ? Fault.draw(random) : Set.of(),
+                some(random, SourceFaults.Kind.values()),
+                pick(random, List.of(0, 0, 50)),
+                0,
+                random.nextBoolean(),
+                false,
+                Set.copyOf(some(random, Threshold.values())),
+                random.nextBoolean(),
+                pick(random, List.of(3_000, 600_000)),
+                true,
+                PipelineMix.draw(random, 1));
     }
 
     static <T> T pick(RandomGenerator random, List<T> choices) {
@@ -89,6 +135,9 @@ record Mix(
                 "1"));
         if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
             settings.putAll(Corruption.SETTINGS);
+        }
+        if (pipelines != null) {
+            settings.putAll(Pipelines.SETTINGS);
         }
         return settings;
     }

@@ -5,6 +5,7 @@ enum Outcome {
     FORWARDED_WRITE,
     DRAIN,
     LOSSY_FAILOVER,
+    CUT,
     HANDOVER,
     RECREATED_TARGET,
     REHEARSAL,

@@ -36,6 +36,15 @@ enum Role {
         return this == WRITABLE || this == PUSHED;
     }
 
+    /** The pipelines run only on the source, so their topics are never pushed. */
+    List<Command> exitsOfPipelines() {
+        return switch (this) {
+            case MIRRORED -> List.of(Command.CONSISTENT, Command.CONSISTENT, Command.FAILOVER, Command.PAUSE, Command.RECOPY);
+            case PAUSED -> List.of(Command.RESUME, Command.RESUME, Command.CONSISTENT);
+            default -> List.of(Command.START, Command.RESTORE);
+        };
+    }
+
     /** The commands that lead on. With uniform draws alone, few seeds would reach a handover. */
     List<Command> exits() {
         return switch (this) {

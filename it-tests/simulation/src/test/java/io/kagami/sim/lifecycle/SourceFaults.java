@@ -1,5 +1,9 @@
 package io.kagami.sim.lifecycle;
 
+import org.apache.kafka.common.protocol.Errors;
+import io.kagami.sim.source.Transactions;
+import io.kagami.sim.source.Cleaner;
+import java.util.ArrayList;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
@@ -23,13 +27,21 @@ final class SourceFaults {
         DISCONNECT,
         QUOTA,
         /** One of the next requests that change something fails, or loses its response. */
-        FAILED_WRITE
+        FAILED_WRITE,
+        /** An election in a partition of an internal topic or of the pipelines. */
+        COORDINATOR_CHANGE,
+        /** The fetches of one such partition get only old batches. */
+        LAG,
+        /** The cleaner overtakes the readers of the internal topics. */
+        INTERNAL_COMPACTION,
+        /** The mirror may not read an internal topic, or does not see it. */
+        INTERNAL_DENIED
     }
 
     private final LifecycleWorld world;
     private final History history;
     private int armed;
-    private int active;
+    private final List<Runnable> repairs = new ArrayList<>();
 
     SourceFaults(LifecycleWorld world, History history) {
         this.history = history;
@@ -70,7 +82,38 @@ final class SourceFaults {
                 armed++;
                 later(() -> armed = 0);
             }
+            case COORDINATOR_CHANGE -> {
+                world.target.elect(Mix.pick(world.random, world.transactions.logs()));
+                world.target.elect(Mix.pick(world.random, otherLogs()));
+            }
+            case LAG -> {
+                SourceLog slow = Mix.pick(world.random, otherLogs());
+                slow.delayMs = world.random.nextInt(DOWN_MS_MAX / 2);
+                later(() -> slow.delayMs = 0);
+            }
+            case INTERNAL_COMPACTION -> Cleaner.compact(Mix.pick(world.random, world.transactions.logs()), 0);
+            case INTERNAL_DENIED -> deny(Mix.pick(world.random, List.of(Transactions.OFFSETS, Transactions.STATES)));
         }
+    }
+
+    private List<SourceLog> otherLogs() {
+        return world.source.topics.values().stream()
+                .filter(topic -> !LifecycleWorld.TOPICS.contains(topic.name))
+                .flatMap(topic -> topic.partitions.stream())
+                .toList();
+    }
+
+    private void deny(String topic) {
+        world.source.unreadable.add(topic);
+        if (world.random.nextBoolean()) {
+            world.source.hidden.put(
+                    topic,
+                    world.random.nextBoolean() ? Errors.TOPIC_AUTHORIZATION_FAILED : Errors.UNKNOWN_TOPIC_OR_PARTITION);
+        }
+        later(() -> {
+            world.source.unreadable.remove(topic);
+            world.source.hidden.remove(topic);
+        });
     }
 
     /** It loses no batch of a transaction, which nobody would end again. */
@@ -87,15 +130,22 @@ final class SourceFaults {
     }
 
     private void later(Runnable repair) {
-        active++;
+        repairs.add(repair);
         world.source.env.after(world.random.nextInt(DOWN_MS_MAX), () -> {
-            repair.run();
-            active--;
+            if (repairs.remove(repair)) {
+                repair.run();
+            }
         });
     }
 
+    /** Ends the active faults early. */
+    void end() {
+        repairs.forEach(Runnable::run);
+        repairs.clear();
+    }
+
     boolean haveEnded() {
-        return active == 0 && !world.target.hasDelayedWrites();
+        return repairs.isEmpty() && !world.target.hasDelayedWrites();
     }
 
     WriteFault onChange(ApiMessage request) {

@@ -1,11 +1,11 @@
 package io.kagami.sim.lifecycle;
 
+import java.util.List;
+import io.kagami.sim.source.TransactionalId;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.sim.source.SourceLog;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
-import org.apache.kafka.common.record.internal.ControlRecordType;
-import org.apache.kafka.common.record.internal.EndTransactionMarker;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /** Writes to the source directly. It gives up a write after an error, and takes a new epoch for each. */
@@ -20,6 +20,7 @@ final class SourceProducer {
     private final Traffic traffic;
     private final Write.Kind kind;
     private final long id;
+    private final TransactionalId transactional;
     private short epoch;
 
     SourceProducer(LifecycleWorld world, History history, Traffic traffic, Write.Kind kind) {
@@ -31,9 +32,14 @@ final class SourceProducer {
                 ? ProducerIdRange.of(world.simulated.image().clusterId()).first()
                 : 0;
         this.id = range + FIRST_ID + (kind == Write.Kind.TRANSACTIONAL ? 1 : 0);
+        List<Integer> versions = world.mix.pipelines() == null ? List.of(1, 2) : world.mix.pipelines().versions();
+        this.transactional = world.transactions.register("direct", id, -1, Mix.pick(world.random, versions));
     }
 
     void step(TopicPartition partition) {
+        if (kind == Write.Kind.TRANSACTIONAL) {
+            transactional.initialize();
+        }
         SourceLog log = world.sourceLog(partition);
         if (log == null || !traffic.usesSource(partition.topic())) {
             return;
@@ -57,17 +63,12 @@ final class SourceProducer {
 
     /** Returns -1 unless the transaction is committed. */
     private long transact(SourceLog log, Write write) {
-        log.firstUnstable = log.end;
-        long offset =
-                append(log, MemoryRecords.withTransactionalRecords(Compression.NONE, id, epoch, 0, write.record()));
+        TransactionalId.Transaction transaction = transactional.begin();
+        long offset = transactional.send(write.partition, log, write.record());
         world.simulated.sleep(world.random.nextInt(OPEN_MS_MAX));
-        write.committable = offset >= 0 && world.random.nextBoolean();
-        EndTransactionMarker marker =
-                new EndTransactionMarker(write.committable ? ControlRecordType.COMMIT : ControlRecordType.ABORT, 0);
-        while (append(log, MemoryRecords.withEndTransactionMarker(world.source.env.wallMs(), id, epoch, marker)) < 0) {
-            world.simulated.note("source", "the marker of " + write + " is repeated");
-        }
-        log.firstUnstable = Long.MAX_VALUE;
+        transactional.end(world.random.nextBoolean());
+        write.committable = transaction.isCommitted();
+        transactional.awaitCompletion();
         return write.committable ? offset : -1;
     }
 

@@ -44,10 +44,16 @@ final class Traffic {
     void hold() {
         held = true;
         world.simulated.await(LifecycleWorld.PATIENCE_MS, () -> busy == 0, () -> "An application does not stop");
+        if (world.pipelines != null) {
+            world.pipelines.hold();
+        }
     }
 
     void release() {
         held = false;
+        if (world.pipelines != null) {
+            world.pipelines.release();
+        }
     }
 
     /** Keeps the applications from the source until no drain runs any more. */

@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.sim.source.Transactions;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.PartitionState;
@@ -155,7 +156,7 @@ public final class MirrorWorld {
         source.topics.forEach((name, there) -> {
             for (int partition = 0;
                     partition < there.partitions.size()
-                            && !name.startsWith("__")
+                            && !List.of(Transactions.OFFSETS, Transactions.STATES).contains(name)
                             && !List.of(except).contains(name);
                     partition++) {
                 SourceLog log = there.partitions.get(partition);

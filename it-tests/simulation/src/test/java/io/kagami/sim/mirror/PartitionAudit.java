@@ -65,6 +65,9 @@ final class PartitionAudit {
     private long highestVisible;
 
     private boolean permitted;
+
+    /** The ID of the last stop that was to go to a cut. */
+    private long consistentStop = -1;
     /** The pushed records are truncated without a trace, and copied back. The push has its own audit of them. */
     private boolean handedOver;
 
@@ -97,6 +100,9 @@ final class PartitionAudit {
     }
 
     void notePermits(TopicImage image) {
+        if (!image.mirrored() && image.role().lastStop().isConsistent()) {
+            consistentStop = Math.max(consistentStop, image.desiredIndex());
+        }
         handedOver |= image.permits().contains(Permit.HANDOVER);
         permitted |= !Collections.disjoint(image.permits(), TRUNCATING)
                 || "true".equals(image.configs().get(ConfigRules.UNCLEAN_ELECTION));
@@ -326,7 +332,9 @@ final class PartitionAudit {
                             Math.max(
                                     Math.max(leaderStart, log.start()),
                                     gone.get(0).base()));
-                    checkRewound(log, gone.get(0).base());
+                    if (!isBeyondCut(gone.get(0).base())) {
+                        checkRewound(log, gone.get(0).base());
+                    }
                 }
             }
             visible.values().removeIf(batch -> batch.next() > log.start() && !has(log, batch));
@@ -367,9 +375,17 @@ final class PartitionAudit {
                 Invariant.NO_UNASKED_TRUNCATION,
                 () -> "lost " + gone + " without a ledger entry and a salvage file: " + entries);
         require(
-                gap || permitted || markersOnly,
+                gap || permitted || markersOnly || isBeyondCut(from),
                 Invariant.NO_UNASKED_TRUNCATION,
                 () -> "lost " + gone + " without permission");
+    }
+
+    /** Whether a consistent failover has truncated here. It sets the groups' offsets only when all partitions have reached the cut. */
+    private boolean isBeyondCut(long offset) {
+        return auditor.stores().ledger(topic.id(), number).stream()
+                .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.BEYOND_CUT
+                        && entry.mark() == consistentStop
+                        && entry.firstOffset() <= offset);
     }
 
     /** No synced offset may point into the truncated tail. A log that is copied anew gets the same offsets again. */

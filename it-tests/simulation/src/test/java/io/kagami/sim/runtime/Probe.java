@@ -9,7 +9,9 @@ public enum Probe {
     STATE_WRITE("broker/mirror/shard/LedShards$Shard", "submit"),
     JOURNAL_APPEND("log/OffsetJournal", "append"),
     BACKLOG_APPEND("log/SegmentedLog", "appendBacklog"),
-    SEGMENT_REOPEN("log/segment/SegmentFiles", "reopen");
+    SEGMENT_REOPEN("log/segment/SegmentFiles", "reopen"),
+    /** The method is static, so its argument takes the place of the receiver. */
+    FAILPOINT("mirror/Failpoint", "reached");
 
     final String type;
     final String method;

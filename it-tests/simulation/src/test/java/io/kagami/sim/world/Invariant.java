@@ -78,6 +78,11 @@ public enum Invariant {
     CLEAN_SWITCH,
     /** A receipt's figures agree with what the source had and what the destination lacks. */
     HONEST_RECEIPT,
+    /**
+     * After a failover whose receipt has a cut, each transaction and its offsets are visible whole or not at all, and only with their input. What was
+     * truncated is salvaged. A refused one stops nothing.
+     */
+    CONSISTENT_CUT,
     /** A dry run changes nothing, and if nothing else does, the command has the same result. */
     HONEST_DRY_RUN,
     /** Without {@code --force}, a failover keeps every source record that the destination has had. */

@@ -1,0 +1,261 @@
+package io.kagami.sim.cut;
+
+import java.util.Collections;
+import io.kagami.sim.fault.Fault;
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.mirror.ReplicaLog;
+import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.NodeFiles;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+
+/** Judges each stop of the {@link Pipelines}' topics by what its receipts claim. It looks at a partition as soon as that is writable. */
+public final class CutAudit {
+    /** The cut's age is rounded, and passes from node to node. */
+    private static final long AGE_SLACK_MS = 100;
+
+    private final MirrorWorld world;
+    private final Pipelines pipelines;
+    private final Map<Long, Stop> stops = new TreeMap<>();
+    private final Map<String, Boolean> mirrored = new HashMap<>();
+    private final Set<Fact> facts = new TreeSet<>();
+
+    /** A salvage file is on one disk only, so it is not read if a fault may replace or damage that disk. */
+    private final boolean losesFiles;
+
+    /** A new coordinator has only its wall clock to tell the cut's age. */
+    private final boolean clocksJump;
+
+    /** What has happened in a run. */
+    public enum Fact {
+        /** A consistent failover has stopped topics. */
+        ACCEPTED,
+        /** A receipt has claimed a cut, and the claim was checked. */
+        CUT,
+        /** The cut has relied on counting markers. */
+        COUNTED,
+        TRUNCATED,
+        APPENDED_COMMIT,
+        /** Records had been removed from the changelog. */
+        COMPACTED,
+        /** An accepted consistent failover has ended without a cut, and says so. */
+        MISSED,
+        /** A topic was started again before the claim of its receipt could be checked. */
+        UNCHECKED,
+        /** The plain pipeline was checked after a failover whose receipts allow no skipped input. */
+        COVERED
+    }
+
+    /** The topics that one command has stopped. */
+    private static final class Stop {
+        final long id;
+        final long atMs;
+        final boolean consistent;
+        final List<TopicImage> topics = new ArrayList<>();
+
+        /** The batches that consumers could read before the stop. */
+        final Map<TopicPartition, NavigableMap<Long, ReplicaLog.Stored>> before = new LinkedHashMap<>();
+
+        final Map<TopicPartition, Snapshot> released = new LinkedHashMap<>();
+        final Map<String, Receipt> receipts = new TreeMap<>();
+        boolean judged;
+
+        Stop(long id, long atMs, boolean consistent) {
+            this.id = id;
+            this.atMs = atMs;
+            this.consistent = consistent;
+        }
+
+        Optional<Receipt.Cut> claim() {
+            return receipts.values().stream()
+                    .flatMap(receipt -> Optional.ofNullable(receipt.cut()).stream())
+                    .findFirst();
+        }
+    }
+
+    /** @param faults those that may hit the destination */
+    public CutAudit(MirrorWorld world, Pipelines pipelines, Set<Fault> faults) {
+        this.losesFiles = !Collections.disjoint(faults, Set.of(Fault.EMPTY_DISK, Fault.OLDER_DATA, Fault.CORRUPTION));
+        this.clocksJump = faults.contains(Fault.CLOCK_JUMP);
+        this.world = world;
+        this.pipelines = pipelines;
+        world.world.onImage(this::onImage);
+        world.auditor.always(this::follow);
+    }
+
+    public Set<Fact> facts() {
+        return facts;
+    }
+
+    private void onImage(ClusterImage image) {
+        for (String name : Pipelines.TOPICS) {
+            TopicImage topic = image.topics().get(name);
+            boolean follows = topic == null || topic.mirrored();
+            if (!Boolean.FALSE.equals(mirrored.put(name, follows)) && !follows) {
+                Stop stop = stops.computeIfAbsent(
+                        topic.desiredIndex(),
+                        id -> new Stop(id, world.nowMs(), topic.role().lastStop().isConsistent()));
+                stop.topics.add(topic);
+                if (stop.consistent) {
+                    facts.add(Fact.ACCEPTED);
+                }
+                for (int number = 0; number < topic.partitions(); number++) {
+                    ReplicaLog log = world.log(name, number);
+                    stop.before.put(
+                            new TopicPartition(name, number),
+                            log == null
+                                    ? new TreeMap<>()
+                                    : new TreeMap<>(log.batches()).headMap(world.auditor.copiedEnd(topic, number), false));
+                }
+            }
+        }
+    }
+
+    private boolean isCurrent(Stop stop, String name) {
+        TopicImage topic = world.topic(name);
+        return topic != null && topic.desiredIndex() == stop.id;
+    }
+
+    private void follow() {
+        for (Stop stop : stops.values()) {
+            if (!stop.judged) {
+                follow(stop);
+            }
+        }
+    }
+
+    private void follow(Stop stop) {
+        for (TopicPartition partition : stop.before.keySet()) {
+            if (!stop.released.containsKey(partition)
+                    && isCurrent(stop, partition.topic())
+                    && world.writable(partition.topic(), partition.partition())) {
+                Snapshot.ofLogs(world, partition).ifPresent(snapshot -> stop.released.put(partition, snapshot));
+            }
+        }
+        stop.topics.forEach(topic -> world.auditor
+                .stores()
+                .receipt(topic.id(), stop.id)
+                .ifPresent(receipt -> stop.receipts.putIfAbsent(topic.name(), receipt)));
+        if (stop.receipts.size() == stop.topics.size() && stop.released.size() == stop.before.size()) {
+            stop.judged = true;
+            judge(stop, stop.released);
+            stop.claim().ifPresent(cut -> stop.before.keySet().forEach(partition -> checkSalvage(stop, partition)));
+            if (stop.consistent && stop.claim().isEmpty()) {
+                facts.add(Fact.MISSED);
+            }
+        }
+    }
+
+    /** Judges the topics that are still stopped again, as consumers find them. The cluster must be healthy, and its stops finished. */
+    public void readBack() {
+        for (Stop stop : stops.values()) {
+            if (stop.topics.stream().allMatch(topic -> isCurrent(stop, topic.name()))) {
+                world.await("the receipts of stop " + stop.id, () -> stop.judged);
+                Map<TopicPartition, Snapshot> found = new LinkedHashMap<>();
+                stop.before
+                        .keySet()
+                        .forEach(partition -> found.put(
+                                partition, Snapshot.ofRequests(world.applications, partition, groupsOf(partition))));
+                judge(stop, found);
+            } else if (!stop.judged && stop.claim().isPresent()) {
+                facts.add(Fact.UNCHECKED);
+            }
+        }
+    }
+
+    private static List<String> groupsOf(TopicPartition partition) {
+        return switch (partition.topic()) {
+            case Pipelines.INPUT -> List.of(Pipelines.ROUTER);
+            case Pipelines.REPARTITION -> List.of(Pipelines.COUNTER);
+            case Pipelines.TICKS -> List.of(Pipelines.COPIER);
+            default -> List.of();
+        };
+    }
+
+    private void judge(Stop stop, Map<TopicPartition, Snapshot> found) {
+        stop.claim().ifPresent(cut -> judgeCut(stop, cut, found));
+    }
+
+    private void judgeCut(Stop stop, Receipt.Cut cut, Map<TopicPartition, Snapshot> found) {
+        Verdicts verdicts = new Verdicts(pipelines, found);
+        require(stop, verdicts.faults().isEmpty(), () -> String.join("\n", verdicts.faults()));
+        // A transaction without offsets may lie wholly in paused partitions, for which the cut does not wait.
+        verdicts.dropped()
+                .filter(unit -> !clocksJump && unit.group != null)
+                .forEach(unit -> world.auditor.require(
+                        unit.transaction.completedAtMs() > stop.atMs - cut.ageMs() - AGE_SLACK_MS,
+                        Invariant.HONEST_RECEIPT,
+                        () -> "The stop at " + stop.atMs + " ms claims " + cut + ", but drops " + unit
+                                + ", which was complete at " + unit.transaction.completedAtMs() + " ms"));
+        facts.add(Fact.CUT);
+        if (cut.counted()) {
+            facts.add(Fact.COUNTED);
+        }
+        if (verdicts.hasCompactedRecords()) {
+            facts.add(Fact.COMPACTED);
+        }
+    }
+
+    private void checkSalvage(Stop stop, TopicPartition partition) {
+        Receipt receipt = stop.receipts.get(partition.topic());
+        long end = receipt.partitions().get(partition.partition()).lastMirroredOffset();
+        List<LedgerEntry> entries = world.auditor.stores().ledger(receipt.topicId(), partition.partition()).stream()
+                .filter(entry -> entry.kind() == LedgerEntry.Kind.BEYOND_CUT && entry.mark() == stop.id)
+                .toList();
+        for (ReplicaLog.Stored dropped : stop.before.get(partition).tailMap(end).values()) {
+            facts.add(Fact.TRUNCATED);
+            require(
+                    stop,
+                    entries.stream().anyMatch(entry -> holds(entry, dropped)),
+                    () -> partition + " has lost " + dropped + ", which is in no salvage file of " + entries);
+        }
+        if (world.log(partition.topic(), partition.partition()).batches().values().stream()
+.filter(batch -> batch.base() >= end)
+                .map(ReplicaLog.Stored::header)
+                .anyMatch(batch -> batch.isControlBatch()
+                        && ControlRecordType.parse(batch.iterator().next().key()) == ControlRecordType.COMMIT)) {
+            facts.add(Fact.APPENDED_COMMIT);
+        }
+    }
+
+    private boolean holds(LedgerEntry entry, ReplicaLog.Stored batch) {
+        if (entry.salvaged() == null || entry.firstOffset() > batch.base() || entry.lastOffset() < batch.next() - 1) {
+            return false;
+        }
+        Path file = world.world
+                .node(entry.salvaged().broker())
+                .machine()
+                .files()
+                .getPath(entry.salvaged().path());
+        return losesFiles
+                || (Files.exists(file)
+                        && NodeFiles.batches(file).stream()
+                                .map(NodeFiles.Located::batch)
+                                .anyMatch(saved -> saved.baseOffset() == batch.base()
+                                        && saved.checksum() == batch.header().checksum()));
+    }
+
+    private void require(Stop stop, boolean holds, Supplier<String> otherwise) {
+        world.auditor.require(
+                holds,
+                Invariant.CONSISTENT_CUT,
+                () -> "Stop " + stop.id + " claims " + stop.claim().orElseThrow() + ": " + otherwise.get());
+    }
+}
