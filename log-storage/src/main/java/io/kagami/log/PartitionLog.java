@@ -105,6 +105,14 @@ public interface PartitionLog {
     }
 
     /**
+     * Leaves the offsets below {@code endOffset} unused, unless the log has reached it. The log must end in the reset of this leader epoch, so
+     * that the epoch begins below the gap and a replica with records in the gap truncates them.
+     */
+    default void skipTo(int leaderEpoch, long endOffset) {
+        throw new StorageFault("log " + name() + " takes no offset gap", null);
+    }
+
+    /**
      * Cuts everything at and above the offset; an offset inside a batch cuts the whole batch. The log then ends behind its last batch,
      * which may be below the offset. An offset below the start empties the log, which then begins there.
      */

@@ -49,14 +49,38 @@ final class PromotionMarks {
             throw new IllegalStateException("log " + log.name() + " has an open transaction at offset "
                     + log.view().lastStableOffset() + ": producers cannot be forgotten");
         }
-        if (!endsInReset(log.view(), segments, leaderEpoch)) {
-            ByteBuffer batch = ByteBuffer.allocateDirect(ControlBatch.ABORT_BYTES);
-            if (aliasNamespace < 0) {
-                ControlBatch.putReset(batch, nowMs);
-            } else {
-                ControlBatch.putReset(batch, aliasNamespace, nowMs);
-            }
-            append(log, batch.flip(), leaderEpoch, 1);
+        if (lastReset(log.view(), segments, leaderEpoch) == null) {
+            append(log, resetBatch(aliasNamespace, nowMs), leaderEpoch, 1);
+        }
+    }
+
+    private static ByteBuffer resetBatch(int aliasNamespace, long timestampMs) {
+        ByteBuffer batch = ByteBuffer.allocateDirect(ControlBatch.ABORT_BYTES);
+        if (aliasNamespace < 0) {
+            ControlBatch.putReset(batch, timestampMs);
+        } else {
+            ControlBatch.putReset(batch, aliasNamespace, timestampMs);
+        }
+        return batch.flip();
+    }
+
+    /**
+     * Repeats the reset at higher offsets. The copies are identical, so two leaders that append them leave equal replicas. Each is within an index's
+     * range of the one before, so every segment begins where its predecessor ends.
+     */
+    static void skipTo(PartitionLog log, SegmentList segments, int leaderEpoch, long endOffset) throws IOException {
+        if (log.view().endOffset() >= endOffset) {
+            return;
+        }
+        ByteBuffer reset = lastReset(log.view(), segments, leaderEpoch);
+        if (reset == null) {
+            throw new IllegalStateException(
+                    "log " + log.name() + " does not end in a producer reset of leader epoch " + leaderEpoch);
+        }
+        BatchHeader.stampLeaderEpoch(reset, 0, leaderEpoch);
+        for (long end = log.view().endOffset(); end < endOffset; end = log.view().endOffset()) {
+            BatchHeader.stampBaseOffset(reset, 0, end - 1 + Math.min(endOffset - end, Integer.MAX_VALUE));
+            log.appendMirrored(reset.duplicate());
         }
     }
 
@@ -71,10 +95,11 @@ final class PromotionMarks {
         }
     }
 
-    private static boolean endsInReset(LogView view, SegmentList segments, int leaderEpoch) throws IOException {
+    /** A copy of the last batch if it is a reset of this leader epoch, or else null. */
+    private static ByteBuffer lastReset(LogView view, SegmentList segments, int leaderEpoch) throws IOException {
         long last = view.endOffset() - 1;
         if (last < view.startOffset()) {
-            return false;
+            return null;
         }
         Segment segment = segments.get(segments.floor(last));
         BatchScan scan = segment.find(last, segment.size(), BatchScan.threadWindow());
@@ -82,8 +107,12 @@ final class PromotionMarks {
                 || !BatchHeader.control(scan.header(), scan.at())
                 || BatchHeader.producerId(scan.header(), scan.at()) >= 0
                 || BatchHeader.leaderEpoch(scan.header(), scan.at()) != leaderEpoch) {
-            return false;
+            return null;
         }
-        return scan.control().type() == ControlRecord.MIRROR_PID_RESET;
+        long timestampMs = BatchHeader.maxTimestamp(scan.header(), scan.at());
+        ControlRecord control = scan.control();
+        return control.type() == ControlRecord.MIRROR_PID_RESET
+                ? resetBatch(control.aliasNamespace(), timestampMs)
+                : null;
     }
 }

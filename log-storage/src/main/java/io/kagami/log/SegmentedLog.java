@@ -314,6 +314,16 @@ final class SegmentedLog implements PartitionLog {
         }
     }
 
+    @Override
+    public void skipTo(int leaderEpoch, long newEnd) {
+        requireOnline();
+        try {
+            PromotionMarks.skipTo(this, chain.list(), leaderEpoch, newEnd);
+        } catch (IOException | InternalError e) {
+            throw goOffline("read the end of", e);
+        }
+    }
+
     private void requireWhole(ByteBuffer batches, int at) {
         String wrong = BatchWalker.faultOrTorn(batches, at);
         if (wrong != null) {

@@ -103,6 +103,32 @@ class PromotionMarksTest {
         return marks;
     }
 
+    @ParameterizedTest
+    @ValueSource(longs = {2, 1_000, Integer.MAX_VALUE, 1L << 31, (1L << 31) + 1, 100_000_000_000L})
+    void aGapIsSkippedOnceAndSurvivesRestartsAndIsTruncated(long offsets) throws IOException {
+        long mirroredEnd = log.view().endOffset();
+        log.abortOpen(EPOCH);
+        long reset = log.view().endOffset();
+        assertThatThrownBy(() -> log.skipTo(EPOCH, reset + offsets)).isInstanceOf(IllegalStateException.class);
+        for (boolean clean : List.of(true, false, true)) {
+            log.resetProducers(EPOCH, 77);
+            log.skipTo(EPOCH, reset + offsets);
+            log.force();
+            reopen(clean);
+            assertThat(log.view().endOffset()).isEqualTo(reset + offsets);
+            assertThat(log.view().damage()).isEmpty();
+        }
+        assertThat(marksFrom(reset)).allSatisfy(mark -> assertThat(mark)
+                .isEqualTo(new Mark(
+                        mark.offset(), -1, -1, EPOCH, new ControlRecord(ControlRecord.MIRROR_PID_RESET, 77))));
+        assertThat(marksFrom(reset + offsets / 2)).last().extracting(Mark::offset).isEqualTo(reset + offsets - 1);
+        assertThat(log.append(batch().build(), EPOCH).baseOffset()).isEqualTo(reset + offsets);
+
+        log.truncateTo(mirroredEnd);
+        reopen(false);
+        assertThat(log.view().endOffset()).isEqualTo(mirroredEnd);
+    }
+
     @Test
     void everyOpenTransactionIsAbortedOnceAndThenAllProducersAreForgotten() {
         long end = log.view().endOffset();

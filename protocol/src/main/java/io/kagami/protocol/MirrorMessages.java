@@ -138,6 +138,7 @@ public final class MirrorMessages {
      * @param operationId of a start or stop; null lets the broker choose one
      * @param timeoutMs of a drain or a handover, or null
      * @param maxLagMs the lag that a check accepts, or null
+     * @param offsetGap the offsets that a failover skips, or null for an estimate. It needs the option {@code offset-gap}, which an earlier release refuses.
      */
     public record MirrorTopicsRequest(
             String mirror,
@@ -146,7 +147,8 @@ public final class MirrorMessages {
             List<String> options,
             @Tag(0) String operationId,
             @Tag(1) Long timeoutMs,
-            @Tag(2) Long maxLagMs)
+            @Tag(2) Long maxLagMs,
+            @Tag(3) Long offsetGap)
             implements MirrorRequest {
         /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
@@ -154,8 +156,26 @@ public final class MirrorMessages {
         /** The same for {@code maxLagMs}. */
         public static final String MAX_LAG_OPTION = "max-lag-ms=";
 
+        /** A partition needs a segment for each 2^31 skipped offsets. */
+        public static final long OFFSET_GAP_MAX = 100_000_000_000L;
+
         public MirrorTopicsRequest(String mirror, List<String> topics, List<String> exclude, List<String> options) {
             this(mirror, topics, exclude, options, null, null, null);
+        }
+
+        public MirrorTopicsRequest(
+                String mirror,
+                List<String> topics,
+                List<String> exclude,
+                List<String> options,
+                String operationId,
+                Long timeoutMs,
+                Long maxLagMs) {
+            this(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, null);
+        }
+
+        public MirrorTopicsRequest withOffsetGap(Long offsets) {
+            return new MirrorTopicsRequest(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsets);
         }
 
         /** Moves the numbers among the options to their fields. */
@@ -168,7 +188,8 @@ public final class MirrorMessages {
                     flags,
                     operationId,
                     take(flags, TIMEOUT_OPTION, timeoutMs),
-                    take(flags, MAX_LAG_OPTION, maxLagMs));
+                    take(flags, MAX_LAG_OPTION, maxLagMs),
+ offsetGap);
         }
 
         private static Long take(List<String> options, String prefix, Long field) {

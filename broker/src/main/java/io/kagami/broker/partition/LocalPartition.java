@@ -609,8 +609,8 @@ final class LocalPartition implements Replica {
     }
 
     @Override
-    public CompletionStage<Reset> resetProducers(int epoch) {
-        return forced(() -> mirrorWrites.resetProducers(epoch));
+    public CompletionStage<Reset> resetProducers(int epoch, long endOffset) {
+        return forced(() -> mirrorWrites.resetProducers(epoch, endOffset));
     }
 
     @Override

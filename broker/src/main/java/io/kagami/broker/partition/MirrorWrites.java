@@ -159,10 +159,12 @@ final class MirrorWrites {
     }
 
     /** See {@link Partition#resetProducers}. The caller flushes the log. */
-    Reset resetProducers(int epoch) {
+    Reset resetProducers(int epoch, long endOffset) {
         refuseUnlessClosed(epoch);
         partition.log().resetProducers(epoch, aliasNamespace);
         Failpoint.reached("stop:reset-written");
+        partition.log().skipTo(epoch, endOffset);
+        Failpoint.reached("stop:gap-written");
         partition.announceAppend();
         return new Reset(partition.position(), partition.log().view().maxProducerId());
     }

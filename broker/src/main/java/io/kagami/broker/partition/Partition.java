@@ -171,8 +171,12 @@ public interface Partition {
     /** As {@link #abortOpen}, but it commits the open transactions that match. */
     CompletionStage<?> commitOpen(int leaderEpoch, Predicate<ProducerEntry> which);
 
-    /** Appends the end of all producer state unless the log ends in one of this epoch, and forces it. As {@link #abortOpen}. */
-    CompletionStage<Reset> resetProducers(int leaderEpoch);
+    /**
+     * Appends the end of all producer state unless the log ends in one of this epoch, and forces it. As {@link #abortOpen}.
+     *
+     * @param endOffset a log that then ends below it skips the offsets up to it
+     */
+    CompletionStage<Reset> resetProducers(int leaderEpoch, long endOffset);
 
     /** Runs once on some thread when the high watermark passes {@code offset} or anything else a fetch waits for changes; returns a cancel. */
     Runnable onChange(long offset, Runnable wake);

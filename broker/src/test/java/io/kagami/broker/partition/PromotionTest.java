@@ -107,7 +107,7 @@ class PromotionTest {
     void theMarkerIsKafkasOwnAndTheResetIsAControlBatchOfNoProducer() throws Exception {
         get(partition.closeMirror());
         assertThat(get(partition.abortOpen(7))).containsExactly(new AbortedTransaction(4_711, 3, 0));
-        Reset reset = get(partition.resetProducers(7));
+        Reset reset = get(partition.resetProducers(7, 0));
         assertThat(reset.maxProducerId()).isEqualTo(4_711);
         assertThat(reset.position().endOffset()).isEqualTo(3);
         assertThat(partition.view().lastStableOffset()).isEqualTo(3);
@@ -137,9 +137,9 @@ class PromotionTest {
         assertThatThrownBy(() -> get(partition.append(data(0)))).hasMessageContaining("read-only");
         assertThatThrownBy(() -> get(partition.abortOpen(8))).hasMessageContaining("leader epoch 7, below 8");
         get(partition.abortOpen(7));
-        get(partition.resetProducers(7));
+        get(partition.resetProducers(7, 0));
         follow(null, null);
-        assertThatThrownBy(() -> get(partition.resetProducers(7))).hasMessageContaining("is not being stopped");
+        assertThatThrownBy(() -> get(partition.resetProducers(7, 0))).hasMessageContaining("is not being stopped");
         follow("m", Desired.MIRRORING);
         assertThat(get(partition.appendMirrored(3, data(3))).result()).isEqualTo(Result.APPENDED);
     }

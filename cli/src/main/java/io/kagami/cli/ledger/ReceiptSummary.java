@@ -1,5 +1,6 @@
 package io.kagami.cli.ledger;
 
+import io.kagami.cli.view.GapFacts;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.LossTable;
@@ -25,6 +26,7 @@ public final class ReceiptSummary {
     private final List<Note> notes = new ArrayList<>();
     private final LongSummaryStatistics times = new LongSummaryStatistics();
     private final List<Long> agesMs = new ArrayList<>();
+    private final List<Map<?, ?>> gaps = new ArrayList<>();
 
     /** @param receipts by topic; not empty */
     public ReceiptSummary(Map<String, Map<String, Object>> receipts) {
@@ -39,6 +41,11 @@ public final class ReceiptSummary {
                     .map(each -> each.get("remark").toString())
                     .distinct()
                     .forEach(remark -> notes.add(new Note("remark", topic, remark)));
+            for (Map<?, ?> partition : partitions) {
+                if (partition.get("offsetGap") instanceof Map<?, ?> gap) {
+                    gaps.add(gap);
+                }
+            }
             times.accept(number(receipt, "stoppedAtMs"));
             if (receipt.get("offsetsAgeMs") instanceof Long ageMs) {
                 agesMs.add(ageMs);
@@ -73,6 +80,7 @@ public final class ReceiptSummary {
         } else {
             LossFacts.addOffsets(answer, agesMs.stream());
         }
+        GapFacts.addResult(answer, gaps);
         notes.forEach(note -> answer.findings().add(note.kind(), note.topic(), note.text()));
     }
 

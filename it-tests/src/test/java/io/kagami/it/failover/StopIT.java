@@ -51,6 +51,7 @@ class StopIT {
             "stop:aborts-written",
             "stop:after-abort",
             "stop:reset-written",
+            "stop:gap-written",
             "stop:after-reset",
             "stop:after-producer_ids",
             "stop:stopped",

@@ -1,5 +1,6 @@
 package io.kagami.mirror.coordinator;
 
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.cut.ConsistentCuts;
@@ -343,7 +344,12 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<Void> beforeWritable(List<FinalLog> logs) {
-        return cuts.beforeWritable(logs);
+        return cuts.beforeWritable(logs).thenCompose(done -> syncs.passOffsetGaps(logs));
+    }
+
+    @Override
+    public CompletionStage<Map<MirrorPartition, OffsetGap>> gapsOf(List<MirrorPartition> partitions) {
+        return receipts.gaps().of(partitions);
     }
 
     @Override

@@ -6,8 +6,13 @@ import io.kagami.protocol.MirrorOperation;
  * A start, stop, drain, restore, push or handover. A repeated request finds the operation of the first by its id.
  *
  * @param timeoutMs how long a drain waits
+ * @param offsetGap with {@link Permit#OFFSET_GAP}, the offsets to skip, or {@code OffsetGap.AUTO}; otherwise 0
  */
-public record OperationRequest(String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs) {
+public record OperationRequest(String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs, long offsetGap) {
+    public OperationRequest(String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs) {
+        this(id, kind, selection, timeoutMs, 0);
+    }
+
     public static OperationRequest start(String id, TopicRequest selection) {
         return new OperationRequest(id, MirrorOperation.Kind.START, selection, 0);
     }
@@ -16,6 +21,10 @@ public record OperationRequest(String id, MirrorOperation.Kind kind, TopicReques
         return selection.permits().contains(Permit.DRAIN)
                 ? new OperationRequest(id, MirrorOperation.Kind.DRAIN, selection, timeoutMs)
                 : new OperationRequest(id, MirrorOperation.Kind.STOP, selection, 0);
+    }
+
+    public OperationRequest withOffsetGap(long offsets) {
+        return new OperationRequest(id, kind, selection, timeoutMs, offsets);
     }
 
     public boolean isDryRun() {

@@ -33,6 +33,8 @@ public enum Permit {
     RECOPYING("recopying"),
     /** A failover goes to the mirror's consistent cut. It is stored from format version 8. */
     CONSISTENT("consistent"),
+    /** A failover skips the offsets that the source may have used. It is stored from format version 8. */
+    OFFSET_GAP("offset-gap"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 

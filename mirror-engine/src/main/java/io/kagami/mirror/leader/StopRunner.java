@@ -78,12 +78,16 @@ final class StopRunner {
         private final CutSteps cut;
         private StopSequence sequence;
 
+        /** The offset at which the log must continue; 0 without an offset gap, and -1 until the coordinator has been asked. */
+        private long gapEnd;
+
         Run(PartitionLifecycle part, LocalTopic topic, Runnable done) {
             this.part = part;
             this.action = part.action();
             this.sequence = StopSequence.begin(topic.desiredIndex());
             this.cut = new CutSteps(cuts, part, topic);
             this.done = done;
+            this.gapEnd = topic.role().lastStop().hasOffsetGap() ? -1 : 0;
             this.handover = new HandoverRestore(mirror, restoredChunks, part);
         }
 
@@ -127,10 +131,7 @@ final class StopRunner {
                             cut.commit(epoch).thenCompose(committed -> local.abortOpen(id, epoch)),
                             aborted -> sequence.aborted());
                 }
-                case RESET ->
-                    await(
-                            local.resetProducers(id, sequence.epoch()),
-                            reset -> sequence.reset(at(reset.position()), reset.maxProducerId()));
+                case RESET -> reset();
                 case PRODUCER_IDS -> {
                     passing.add(
                             new Passing(sequence.maxProducerId(), () -> advance(sequence::idsPassed), this::failed));
@@ -139,6 +140,23 @@ final class StopRunner {
                 case DONE ->
                     events.beforeWritable(part.status(), sequence.position().endOffset(), this::finish, this::failed);
             }
+        }
+
+        /** The stop has been recorded and must finish, also if its gap was lost with the stored state. The receipt then says so. */
+        private void reset() {
+            if (gapEnd >= 0) {
+                await(
+                        mirror.local().resetProducers(part.id(), sequence.epoch(), gapEnd),
+                        reset -> sequence.reset(at(reset.position()), reset.maxProducerId()));
+                return;
+            }
+            mirror.onLoop(
+                    events.gapOf(part.id()),
+                    found -> {
+                        gapEnd = found.map(gap -> gap.endOffset(sequence.position().endOffset())).orElse(0L);
+                        next();
+                    },
+                    this::failed);
         }
 
         private <T> void await(CompletionStage<T> step, Function<T, StopSequence> result) {

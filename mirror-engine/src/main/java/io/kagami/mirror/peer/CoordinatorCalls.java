@@ -1,5 +1,6 @@
 package io.kagami.mirror.peer;
 
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -68,6 +69,9 @@ public interface CoordinatorCalls {
 
     /** A log cannot be taken to the cut. Completes when no receipt of that stop can claim the cut any more. */
     CompletionStage<Void> cutMissed(Notice problem);
+
+    /** For partitions whose stop skips offsets. It omits those for which no gap is stored. Requires format version 8. */
+    CompletionStage<Map<MirrorPartition, OffsetGap>> gapsOf(List<MirrorPartition> partitions);
 
     /** All partitions of these topics that the caller leads are writable. */
     CompletionStage<Void> writable(List<String> topics);

@@ -1,5 +1,8 @@
 package io.kagami.mirror.peer;
 
+import java.util.function.BiFunction;
+import java.util.Map;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.cut.PartitionCut;
@@ -38,9 +41,10 @@ public final class LeaderEvents {
     private final Batcher<Stopping> stopping;
     private final Batcher<String> writable;
 
-    private final Batcher<CutRequest> cuts;
+    private final Batcher<Lookup<PartitionCut>> cuts;
+    private final Batcher<Lookup<OffsetGap>> gaps;
 
-    private record CutRequest(MirrorPartition id, CompletableFuture<Optional<PartitionCut>> result) {}
+    private record Lookup<T>(MirrorPartition id, CompletableFuture<Optional<T>> result) {}
 
     private record Stopping(FinalLog log, Runnable proceed, Consumer<Throwable> failed) {}
 
@@ -49,7 +53,8 @@ public final class LeaderEvents {
         this.link = link;
         this.onMirroring = onMirroring;
         this.stopping = Batcher.lingering(mirror.executor(), this::sendStopping);
-        this.cuts = Batcher.lingering(mirror.executor(), this::requestCuts);
+        this.cuts = Batcher.lingering(mirror.executor(), batch -> lookUp(batch, CoordinatorCalls::cutOf));
+        this.gaps = Batcher.lingering(mirror.executor(), batch -> lookUp(batch, CoordinatorCalls::gapsOf));
         this.writable = Batcher.lingering(
                 mirror.executor(), topics -> hint(coordinator -> coordinator.writable(topics), () -> {}));
     }
@@ -99,13 +104,20 @@ public final class LeaderEvents {
 
     /** Completes on the loop. */
     public CompletableFuture<Optional<PartitionCut>> cutOf(MirrorPartition id) {
-        return Stages.of(result -> cuts.add(new CutRequest(id, result)));
+        return Stages.of(result -> cuts.add(new Lookup<>(id, result)));
     }
 
-    private void requestCuts(List<CutRequest> batch) {
-        List<MirrorPartition> ids = batch.stream().map(CutRequest::id).toList();
+    /** Completes on the loop. */
+    public CompletableFuture<Optional<OffsetGap>> gapOf(MirrorPartition id) {
+        return Stages.of(result -> gaps.add(new Lookup<>(id, result)));
+    }
+
+    private <T> void lookUp(
+            List<Lookup<T>> batch,
+            BiFunction<CoordinatorCalls, List<MirrorPartition>, CompletionStage<Map<MirrorPartition, T>>> call) {
+        List<MirrorPartition> ids = batch.stream().map(Lookup::id).toList();
         mirror.onLoop(
-                link.call(TIMEOUT_MS, true, coordinator -> coordinator.cutOf(ids)),
+                link.call(TIMEOUT_MS, true, coordinator -> call.apply(coordinator, ids)),
                 found -> batch.forEach(each -> each.result().complete(Optional.ofNullable(found.get(each.id())))),
                 failure -> batch.forEach(each -> each.result().completeExceptionally(failure)));
     }

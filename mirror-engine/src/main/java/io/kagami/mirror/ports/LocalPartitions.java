@@ -122,9 +122,10 @@ public interface LocalPartitions {
      * Appends the control batch that ends all producer state, with the given leader epoch, and forces it; not when the log ends in one of
      * this epoch already. Transactions must be aborted before.
      *
+     * @param endOffset a log that then ends below it skips the offsets up to it
      * @return where the log stands then
      */
-    CompletionStage<Reset> resetProducers(MirrorPartition partition, int leaderEpoch);
+    CompletionStage<Reset> resetProducers(MirrorPartition partition, int leaderEpoch, long endOffset);
 
     /** @param maxProducerId largest producer id in any batch that a broker can have handed out, -1 when there is none */
     record Reset(Position position, long maxProducerId) {}
@@ -133,7 +134,7 @@ public interface LocalPartitions {
      * What a stop left behind the mirrored records; as long as it is in the log this can be asked at any time.
      *
      * @param lastTimestampMs largest timestamp of the last mirrored batch, -1 when there is none or it is gone
-     * @param endOffset log end right after the reset, -1 when it is not there
+     * @param endOffset log end right after the reset and its offset gap, -1 when it is not there
      */
     record StopMarks(long lastTimestampMs, List<AbortedTransaction> aborted, long endOffset) {}
 

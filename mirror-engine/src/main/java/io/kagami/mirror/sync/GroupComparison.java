@@ -65,6 +65,7 @@ public final class GroupComparison {
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
     private final SyncedGroups synced;
+    private final GapOffsets gaps;
     private final Map<String, List<Row>> differing = new HashMap<>();
     private final Map<String, String> failures = new HashMap<>();
 
@@ -72,6 +73,7 @@ public final class GroupComparison {
         this.leaders = leaders;
         this.mirror = mirror;
         this.synced = synced;
+        this.gaps = new GapOffsets(mirror, leaders);
     }
 
     /**
@@ -93,11 +95,11 @@ public final class GroupComparison {
                 .ifPresent(standings -> mirror.onLoop(
                         standings,
                         groups -> attempt(() -> needingLogs(ids, groups), failed)
-                                .ifPresent(names -> leaders.statuses(names, statuses -> attempt(
+                                .ifPresent(names -> leaders.statuses(names, statuses -> gaps.ranges(topics, ranges -> attempt(
                                                 () -> remember(
-                                                        ids, rows(ids, groups, statuses.byPartition(), forwarded)),
+                                                        ids, rows(ids, groups, statuses.byPartition(), forwarded, ranges)),
                                                 failed)
-                                        .ifPresent(done))),
+                                        .ifPresent(done)))),
                         failed));
     }
 
@@ -138,7 +140,8 @@ public final class GroupComparison {
             Map<String, Uuid> ids,
             Map<String, Standing> groups,
             Map<At, PartitionStatus> statuses,
-            Set<String> forwarded) {
+            Set<String> forwarded,
+ GapOffsets.Ranges ranges) {
         Map<String, Set<At>> partitions = new HashMap<>();
         groups.forEach((group, standing) ->
                 partitions.put(group, new HashSet<>(standing.offsets().keySet())));
@@ -159,14 +162,14 @@ public final class GroupComparison {
                 SyncedOffset last = synced.get(key);
                 long offset = offsetAfterStop(statuses.get(at), at, standing, last);
                 GroupDifference difference =
-                        GroupDifference.of(last, offset, standing.subscribed().contains(at.topic()));
+                        GroupDifference.of(last, ranges.withoutGap(at, offset), standing.subscribed().contains(at.topic()));
                 if (difference == GroupDifference.AHEAD
                         && last.sourceOffset()
                                 < starts.get(at.topic()).leftOut(at.partition()).endOffset()) {
                     difference = GroupDifference.LEFT_OUT;
                 } else if (forwarded.contains(at.topic())) {
                     difference = GroupDifference.ofForwarded(
-                            last, offset, standing.subscribed().contains(at.topic()));
+                            last, ranges.withoutGap(at, offset), standing.subscribed().contains(at.topic()));
                 }
                 boolean named = difference != null && selected;
                 if (offset >= 0 || named) {

@@ -186,6 +186,11 @@ public final class Syncs {
         clamp.clamp(logs, done);
     }
 
+    /** See {@link GapOffsets}. */
+    public CompletableFuture<Void> passOffsetGaps(List<FinalLog> logs) {
+        return new GapOffsets(mirror, leaders).pass(logs);
+    }
+
     /** See {@link CutOffsetReset}. */
     public CompletableFuture<Void> resetToCut(
             List<FinalLog> logs,

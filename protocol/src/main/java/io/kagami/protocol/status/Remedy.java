@@ -50,6 +50,9 @@ public enum Remedy {
     FAIL_OVER_WITHOUT_CUT("A failover without --consistent remains possible"),
     KEEP_CUT(
             "Set the mirror config failover.consistent=true, and allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
+    GIVE_OFFSET_GAP("Give --offset-gap a number that exceeds what a partition of the source can have received"),
+    REPEAT_WITH_OFFSET_GAP(
+            "Restart the consumers that store their own offsets from the receipt's last mirrored offsets, or earlier"),
     ALLOW_INTERNAL_TOPICS("Allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
     ALLOW_OR_EXCLUDE_GROUPS("Allow it for the mirror's principal, or add them to groups.exclude"),
     REDUCE_CUT("Remove the lag, or add groups to groups.exclude"),

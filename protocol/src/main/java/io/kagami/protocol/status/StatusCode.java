@@ -70,6 +70,24 @@ public enum StatusCode {
     CUT_MISSED("the failover did not reach the consistent cut, so transactions can be torn or repeated<: {reason}>"),
     CUT_GROUPS_UNSET("these groups had no offset at the cut, so their auto.offset.reset applies: {groups}"),
 
+    // Offset gaps
+    OFFSET_GAP_FORECAST("{offsets} offsets would be skipped, at most {largest} in one partition;"
+            + " a later push writes a marker for each, which takes about {seconds} s and {megabytes} MB on the target"),
+    OFFSET_GAP_ESTIMATED(
+            "the offset gap is an estimate, not a bound; a consumer whose stored offset is above it can skip or reread records"),
+    OFFSET_GAP_BLOCKS_PUSH(
+            "a push is refused above {limit} skipped offsets in a partition, so a failback needs an export"),
+    OFFSET_GAP_END_UNKNOWN(
+            "the source's end offset is not known for these partitions, so their offset gap counts from the mirrored end: {names}"),
+    OFFSET_GAP_RATE_UNKNOWN(
+            "the offset gap cannot be estimated, because the source's rate was never measured for these partitions: {names}",
+            Remedy.GIVE_OFFSET_GAP),
+    OFFSET_GAP_TOO_LARGE(
+            "the offset gap of these partitions would exceed {limit} offsets, or the largest offset: {names}",
+            Remedy.GIVE_OFFSET_GAP),
+    OFFSET_GAP_MISSED("the topic was stopped without an offset gap", Remedy.REPEAT_WITH_OFFSET_GAP),
+    OFFSET_GAP_EXCEEDED("the source has used offsets above the offset gap in these partitions: {names}"),
+
     // Partition failures
     LOGS_DIVERGE(
             "the logs diverge: {evidence}; the destination log ends at {endOffset} in epoch {epoch}; aligning them"

@@ -1,5 +1,6 @@
 package io.kagami.broker.api.mirrors;
 
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
@@ -149,6 +150,7 @@ public final class MirrorHandler {
                 Permit.FORCE,
                 Permit.DRAIN,
                 Permit.DRY_RUN,
+                Permit.OFFSET_GAP,
                 Permit.CONSISTENT);
         if (permits.contains(Permit.CONSISTENT)) {
             require(!permits.contains(Permit.DRAIN), "A drain loses nothing, so it takes no option consistent.");
@@ -160,7 +162,28 @@ public final class MirrorHandler {
         }
         long timeoutMs = validTimeout(timeoutMs(request));
         TopicRequest selection = new TopicRequest(request.topics(), request.exclude(), permits);
-        return coordinators.run(request.mirror(), OperationRequest.stop(operationId(request), selection, timeoutMs));
+        return coordinators.run(
+                request.mirror(),
+                OperationRequest.stop(operationId(request), selection, timeoutMs)
+                        .withOffsetGap(validOffsetGap(request.offsetGap(), permits)));
+    }
+
+    /** @param offsets null for an estimate */
+    private long validOffsetGap(Long offsets, Set<Permit> permits) {
+        if (!permits.contains(Permit.OFFSET_GAP)) {
+            require(offsets == null, "The field offsetGap needs the option offset-gap.");
+            return 0;
+        }
+        require(!permits.contains(Permit.DRAIN), "A drain reuses no offset, so it takes no option offset-gap.");
+        require(
+                offsets == null || (offsets >= 1 && offsets <= OffsetGap.SIZE_MAX),
+                "The offset gap must be auto, or between 1 and " + OffsetGap.SIZE_MAX + ".");
+        if (!cluster.image().brokers().hasFormat8()) {
+            throw new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(),
+                    "An offset gap needs the same release on every node. Finish the upgrade, or fail over without it.");
+        }
+        return offsets == null ? OffsetGap.AUTO : offsets;
     }
 
     static long validTimeout(long timeoutMs) {

@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
@@ -120,6 +121,9 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
             out.list(selection.topics(), out::string).list(selection.exclude(), out::string);
             ClusterRecordCodec.write(out, selection.permits());
             out.int64(operation.request().timeoutMs());
+            if (selection.permits().contains(Permit.OFFSET_GAP)) {
+                out.int64(operation.request().offsetGap());
+            }
         }
     }
 
@@ -151,8 +155,10 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
         }
         TopicRequest selection =
                 new TopicRequest(in.list(in::string), in.list(in::string), ClusterRecordCodec.readPermits(in));
+        long timeoutMs = in.int64();
+        long offsetGap = selection.permits().contains(Permit.OFFSET_GAP) ? in.int64() : 0;
         return new StoredOperation(
-                status, new OperationRequest(status.id(), status.kind(), selection, in.int64()), index);
+                status, new OperationRequest(status.id(), status.kind(), selection, timeoutMs, offsetGap), index);
     }
 
     private static void writeLoss(ByteWriter out, FailoverLoss loss) {

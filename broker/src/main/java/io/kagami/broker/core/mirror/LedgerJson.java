@@ -158,6 +158,17 @@ public final class LedgerJson {
         if (!partition.leftOut().isEmpty()) {
             map.put("leftOut", leftOut(partition.leftOut()));
         }
+        if (partition.offsetGap() != null) {
+            map.put("offsetGap", offsetGap(partition.offsetGap()));
+        }
+        return map;
+    }
+
+    private static Map<String, Object> offsetGap(Receipt.Gap gap) {
+        Map<String, Object> map = new LinkedHashMap<>();
+        map.put("startOffset", gap.startOffset());
+        map.put("endOffset", gap.endOffset());
+        map.put("estimated", gap.estimated());
         return map;
     }
 
@@ -276,7 +287,13 @@ public final class LedgerJson {
                 in.has("leftOut")
                         ? in.object(
                                 "leftOut", range -> LeftOut.of(range.number("startOffset"), range.number("endOffset")))
-                        : LeftOut.NONE);
+                        : LeftOut.NONE,
+                in.has("offsetGap")
+                        ? in.object(
+                                "offsetGap",
+                                gap -> new Receipt.Gap(
+                                        gap.number("startOffset"), gap.number("endOffset"), gap.flag("estimated")))
+                        : null);
     }
 
     private static <T> T read(String text, String type, Function<Fields, T> how) {

@@ -37,6 +37,9 @@ public final class StoreRecords {
     /** Has the error's code in place of its text, and appends the recovery index and the error's values. */
     private static final short CODED_STATE_VERSION = 2;
 
+    /** Appends the peak rate to a lag sample. */
+    private static final short LAG_RATE_VERSION = 1;
+
     /** How versions 0 and 1 mark the first step of a recopy. */
     private static final Set<String> RECOPY_MARKERS = Set.of(
             "the partition is being recopied at an operator's request", "it is copied anew, as an operator asked");
@@ -120,19 +123,21 @@ public final class StoreRecords {
 
     static byte[] value(LagSample sample) {
         return new ByteWriter()
-                .int16(VERSION)
+                .int16(LAG_RATE_VERSION)
                 .int64(sample.sourceEnd())
                 .int64(sample.measuredAtMs())
                 .int64(sample.completeEnd())
                 .int64(sample.completeAtMs())
                 .int64(sample.offsetsAtMs())
+                .int64(Double.doubleToLongBits(sample.peakRate()))
                 .toBytes();
     }
 
     static LagSample lag(byte[] bytes) {
         return read("lag", bytes, in -> {
-            requireVersion(in);
-            return new LagSample(in.int64(), in.int64(), in.int64(), in.int64(), in.int64());
+            short version = readVersion(in, LAG_RATE_VERSION);
+            LagSample sample = new LagSample(in.int64(), in.int64(), in.int64(), in.int64(), in.int64());
+            return version < LAG_RATE_VERSION ? sample : sample.withPeakRate(Double.longBitsToDouble(in.int64()));
         });
     }
 

@@ -283,8 +283,8 @@ public final class LocalBroker implements LocalPartitions {
     }
 
     @Override
-    public CompletionStage<Reset> resetProducers(MirrorPartition partition, int leaderEpoch) {
-        return on(partition, local -> local.resetProducers(leaderEpoch)
+    public CompletionStage<Reset> resetProducers(MirrorPartition partition, int leaderEpoch, long endOffset) {
+        return on(partition, local -> local.resetProducers(leaderEpoch, endOffset)
                 .thenCompose(reset -> replicated(local).thenApply(log -> new Reset(log, reset.maxProducerId()))));
     }
 

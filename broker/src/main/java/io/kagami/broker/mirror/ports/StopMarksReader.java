@@ -15,7 +15,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads in a log what a stop wrote behind the mirrored records: the markers, up to the reset. */
+/** Reads in a log what a stop wrote behind the mirrored records: the markers, the reset, and its copies that span an offset gap. */
 final class StopMarksReader {
     private static final int READ_BYTES = 64 * 1024;
 
@@ -72,14 +72,18 @@ final class StopMarksReader {
     /** Whether more may follow. */
     private boolean mark(ByteBuffer batches, int at) {
         ControlRecord control = ControlRecord.of(batches, at);
+        if (control.type() == ControlRecord.MIRROR_PID_RESET) {
+            endOffset = BatchHeader.lastOffset(batches, at) + 1;
+            return true;
+        }
+        if (endOffset >= 0) {
+            return false;
+        }
         if (control.type() == ControlRecord.ABORT) {
             long producerId = BatchHeader.producerId(batches, at);
             long first = firstOffsets.getOrDefault(producerId, -1L);
             aborted.add(new AbortedTransaction(producerId, BatchHeader.producerEpoch(batches, at), first));
             return true;
-        }
-        if (control.type() == ControlRecord.MIRROR_PID_RESET) {
-            endOffset = BatchHeader.lastOffset(batches, at) + 1;
         }
         return control.type() == ControlRecord.COMMIT;
     }

@@ -58,6 +58,20 @@ class OperationTableTest {
         return apply(new MirrorRecord.OperationStored("m", state.coordinatorTerm("m"), operation));
     }
 
+    @Test
+    void aFailoverKeepsItsOffsetGap() {
+        TopicRequest selection = new TopicRequest(List.of("t"), List.of(), Set.of(Permit.OFFSET_GAP));
+        ClusterRecord record = new MirrorRecord.OperationStored(
+                "m",
+                3,
+                new StoredOperation(
+                        new MirrorOperation("a", Kind.STOP, 7, State.CHECKING, 0, 0, 0, null, null),
+                        OperationRequest.stop("a", selection, 0).withOffsetGap(1L << 33),
+                        0));
+        assertThat(ClusterRecordCodec.decode(ByteBuffer.wrap(ClusterRecordCodec.encode(record))))
+                .isEqualTo(record);
+    }
+
     static StoredOperation running(String id, String topic) {
         TopicRequest selection = new TopicRequest(List.of(topic), List.of("x"), Set.of(Permit.DRAIN));
         return new StoredOperation(

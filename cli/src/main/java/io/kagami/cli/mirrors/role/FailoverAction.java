@@ -1,5 +1,8 @@
 package io.kagami.cli.mirrors.role;
 
+import picocli.CommandLine.TypeConversionException;
+import picocli.CommandLine.ITypeConverter;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.view.Screen;
 import java.util.ArrayList;
@@ -21,6 +24,8 @@ import picocli.CommandLine.Option;
             "  kagami mirrors failover prod --topics orders --dry-run"
         })
 public final class FailoverAction extends StopAction {
+    private static final long AUTO = -1;
+
     @Option(
             names = "--force",
             description =
@@ -32,6 +37,28 @@ public final class FailoverAction extends StopAction {
             description =
                     "Go back to the mirror's consistent cut, so that exactly-once applications stay exact. Needs failover.consistent=true and all topics.")
     private boolean consistent;
+
+    @Option(
+            names = "--offset-gap",
+            paramLabel = "N|auto",
+            converter = OffsetGapConverter.class,
+            description =
+                    "Skip N offsets above the source's last known end, for consumers that store their own offsets, such as Flink. 'auto' estimates N.")
+    private Long offsetGap;
+
+    static final class OffsetGapConverter implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String value) {
+            if (value.equals("auto")) {
+                return AUTO;
+            }
+            long offsets = value.matches("\\d{1,15}") ? Long.parseLong(value) : -1;
+            if (offsets < 1 || offsets > MirrorTopicsRequest.OFFSET_GAP_MAX) {
+                throw new TypeConversionException("expected auto, or a number from 1 to " + MirrorTopicsRequest.OFFSET_GAP_MAX);
+            }
+            return offsets;
+        }
+    }
 
     public FailoverAction(Screen screen, Clusters clusters) {
         super(screen, clusters, false);
@@ -46,7 +73,15 @@ public final class FailoverAction extends StopAction {
         if (consistent) {
             options.add("consistent");
         }
+        if (offsetGap != null) {
+            options.add("offset-gap");
+        }
         return options;
+    }
+
+    @Override
+    protected MirrorTopicsRequest request(List<String> options) {
+        return super.request(options).withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap);
     }
 
     @Override

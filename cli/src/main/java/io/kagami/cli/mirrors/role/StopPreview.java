@@ -1,5 +1,6 @@
 package io.kagami.cli.mirrors.role;
 
+import io.kagami.cli.view.GapFacts;
 import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.mirrors.report.Outage;
 import io.kagami.cli.view.Answer;
@@ -120,6 +121,7 @@ final class StopPreview {
                     answer,
                     forecasts.values().stream().map(StopForecast::offsetsAgeMs).filter(Objects::nonNull));
         }
+        GapFacts.addForecast(answer, stopped.stream().flatMap(topic -> topic.causes().stream()));
         List<TopicResult> forwarded = stopped.stream()
                 .filter(topic -> ChangeScreen.has(topic, StatusCode.FORWARD_ENDS))
                 .toList();
@@ -138,6 +140,7 @@ final class StopPreview {
         }
         topic.causes().stream()
                 .filter(cause -> !cause.is(StatusCode.STOP_FORECAST) && !cause.is(StatusCode.FORWARD_ENDS))
+                .filter(cause -> !cause.is(StatusCode.OFFSET_GAP_FORECAST))
                 .filter(cause -> !isOutage() || !Outage.explains(cause))
                 .forEach(cause -> Outage.addFinding(findings, topic.topic(), cause, isOutage()));
         forecast.findings().forEach((kind, text) -> findings.add(kind, topic.topic(), text));

@@ -74,6 +74,24 @@ class SwitchTest {
     }
 
     @Test
+    void aRetryAfterAnOffsetGapIsADuplicate() {
+        ForwardWorld.simulate(world -> {
+            world.forward();
+            Producer producer = world.newProducer(Producer.Kind.LIBRDKAFKA);
+            world.writeAndFlush();
+            producer.losesResponse = () -> true;
+            Write write = producer.write(0);
+            world.mirror.run(2_000);
+            ok(world.operator.stopWithGap(TOPIC, 3_000_000_000L));
+            world.mirror.crash(false);
+            producer.losesResponse = () -> false;
+            world.requireWritten();
+            assertThat(write.offset).isBetween(0L, world.log(0).end - 1);
+            assertThat(world.mirror.log(TOPIC, 0).end()).isGreaterThan(3_000_000_000L);
+        });
+    }
+
+    @Test
     void aDeposedLeaderStopsForwarding() {
         ForwardWorld.simulate(3, SwitchTest::drainWithoutTheLeader);
     }

@@ -148,6 +148,14 @@ public final class Operator {
         return command(PrivateApi.STOP_MIRROR_TOPICS, request(topics, permits));
     }
 
+    /** @param offsets null for an estimate */
+    public MirrorResponse stopWithGap(String topics, Long offsets, Permit... permits) {
+        List<String> options = Stream.concat(Stream.of(Permit.OFFSET_GAP), Stream.of(permits))
+                .map(Permit::option)
+                .toList();
+        return command(PrivateApi.STOP_MIRROR_TOPICS, request(topics, options).withOffsetGap(offsets));
+    }
+
     public MirrorResponse drain(String topics, long timeoutMs) {
         return command(
                 PrivateApi.STOP_MIRROR_TOPICS,

@@ -406,7 +406,7 @@ final class PartitionAudit {
                 .filter(PartitionAudit::isReset)
                 .toList();
         require(
-                resets.size() == 1,
+                resets.size() == 1 || (resets.size() > 1 && topic.role().lastStop().hasOffsetGap()),
                 Invariant.CLEAN_STOP,
                 () -> "is mirrored to " + position.endOffset() + " and has the resets " + resets);
         for (Stored reset : resets) {

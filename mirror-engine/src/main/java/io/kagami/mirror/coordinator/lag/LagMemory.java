@@ -22,11 +22,14 @@ import java.util.Optional;
 
 /**
  * Remembers what the leaders and the group sync have reported, because their successors cannot ask a source that is down. It fills only the figures that
- * are otherwise unknown, and only for reports: no decision may rely on them. Used on the mirror's loop only.
+ * are otherwise unknown, and only for reports and the size of an offset gap: no guarantee may rely on them. Used on the mirror's loop only.
  */
 public final class LagMemory {
     private final MirrorContext mirror;
     private final Map<MirrorPartition, LagSample> samples = new HashMap<>();
+
+    /** The measurement from which each partition's next rate counts. */
+    private final Map<MirrorPartition, LagSample> rateStarts = new HashMap<>();
 
     /** The {@link LagClock} less this node's monotonic clock. */
     private long originMs;
@@ -49,6 +52,7 @@ public final class LagMemory {
     /** Drops the samples of topics that have left the mirror, and returns a copy of the others. */
     Map<MirrorPartition, LagSample> current() {
         samples.keySet().removeIf(id -> topicOf(id).isEmpty());
+        rateStarts.keySet().retainAll(samples.keySet());
         return new HashMap<>(samples);
     }
 
@@ -59,7 +63,7 @@ public final class LagMemory {
                         topic.topicId().equals(id.topicId()) && mirror.name().equals(topic.mirror()));
     }
 
-    private LagSample sample(MirrorPartition id) {
+    public LagSample sample(MirrorPartition id) {
         return samples.getOrDefault(id, LagSample.UNKNOWN);
     }
 
@@ -83,13 +87,29 @@ public final class LagMemory {
                             part.id(),
                             unrelated
                                     ? LagSample.UNKNOWN
-                                    : sample(part.id())
+                                    : withRate(part.id(), sample(part.id())
                                             .observe(
                                                     end.offset(),
                                                     shift(end.measuredAtMs(), fromWallMs),
                                                     part.fetch().mirroredEnd(),
-                                                    shift(part.lastCompleteAtMs(), fromWallMs)));
+                                                    shift(part.lastCompleteAtMs(), fromWallMs))));
                 });
+    }
+
+    private LagSample withRate(MirrorPartition id, LagSample next) {
+        LagSample last = sample(id);
+        if (last.measuredAtMs() < 0) {
+            rateStarts.remove(id);
+            return next;
+        }
+        Optional<LagSample> rated = next.withRateSince(rateStarts.computeIfAbsent(id, unknown -> last));
+        rated.ifPresent(sample -> rateStarts.put(id, sample));
+        return rated.orElse(next);
+    }
+
+    /** The time since the sample's source end offset was measured. */
+    public long silentMs(LagSample sample) {
+        return nowMs() - sample.measuredAtMs();
     }
 
     /** @param syncedAtMs by topic, on this node's monotonic clock */

@@ -97,7 +97,11 @@ public final class PendingStop {
         return request.permits().contains(Permit.CONSISTENT);
     }
 
-    /** A consistent failover takes all its topics or none. */
+    boolean hasOffsetGap() {
+        return request.permits().contains(Permit.OFFSET_GAP);
+    }
+
+    /** A consistent failover takes all its topics or none, and so does one with an offset gap. */
     void refuse(List<LocalTopic> topics, Notice cause) {
         topics.forEach(topic -> add(TopicResults.invalidState(topic.name(), cause)));
     }
@@ -140,6 +144,10 @@ public final class PendingStop {
     private void onStopped(LocalTopic topic) {
         if (isConsistent() && !topic.role().lastStop().isConsistent() && operation.precedes(topic)) {
             add(TopicResults.invalidState(topic.name(), StatusCode.CUT_TOPICS_STOPPED.of(topic.name())));
+            return;
+        }
+        if (hasOffsetGap() && !topic.role().lastStop().hasOffsetGap()) {
+            add(TopicResults.invalidState(topic.name(), StatusCode.OFFSET_GAP_MISSED.of()));
             return;
         }
         boolean undrained = drains() && !topic.role().wasDrained();

@@ -1,5 +1,7 @@
 package io.kagami.mirror.coordinator.stop;
 
+import java.util.concurrent.CompletableFuture;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -72,6 +74,7 @@ public final class Receipts {
     private final Syncs syncs;
     private final LagMemory lags;
     private final ConsistentCuts cuts;
+    private final OffsetGaps gaps;
     private final Consumer<String> written;
     private final Map<String, Receipt> latest = new HashMap<>();
     private final Set<Stop> inWork = new HashSet<>();
@@ -96,6 +99,9 @@ public final class Receipts {
 
     private record Draft(Receipt receipt, int bytes) {}
 
+    /** What the stores have about some stopped topics. */
+    private record Findings(Defects defects, Map<MirrorPartition, OffsetGap> gaps) {}
+
     /**
      * @param written a receipt of this topic is there now
      */
@@ -108,6 +114,7 @@ public final class Receipts {
             ConsistentCuts cuts,
             Consumer<String> written) {
         this.cuts = cuts;
+        this.gaps = new OffsetGaps(mirror, leaders, lags);
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
@@ -122,6 +129,10 @@ public final class Receipts {
 
     public ConsistentCuts cuts() {
         return cuts;
+    }
+
+    public OffsetGaps gaps() {
+        return gaps;
     }
 
     /** The receipt of the topic's last stop without its group offsets, or null. */
@@ -206,10 +217,14 @@ public final class Receipts {
 
     /** A receipt is final, so it waits until the ledger can be read. */
     private void request(List<LocalTopic> topics) {
+        CompletableFuture<Map<MirrorPartition, OffsetGap>> skipped = gaps.of(topics.stream()
+                .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                .toList());
         mirror.whenDone(
                 Defects.readWithDamage(mirror, topics, Wait.PATIENTLY)
-                        .thenCombine(cuts.prepareReceipts(topics), (defects, prepared) -> defects),
-                defects -> request(topics, defects),
+                        .thenCombine(cuts.prepareReceipts(topics), (defects, prepared) -> defects)
+.thenCombine(skipped, Findings::new),
+                findings -> request(topics, findings),
                 failure -> {
                     LOG.atInfo()
                             .addKeyValue("mirror", mirror.name())
@@ -219,7 +234,7 @@ public final class Receipts {
                 });
     }
 
-    private void request(List<LocalTopic> topics, Defects defects) {
+    private void request(List<LocalTopic> topics, Findings findings) {
         leaders.statuses(topics.stream().map(LocalTopic::name).toList(), STATUS_PATIENCE_MS, statuses -> {
             List<LocalTopic> writable = retain(
                     topics,
@@ -238,7 +253,7 @@ public final class Receipts {
                                         == topic.partitions()),
                         reports,
                         statuses,
-                        defects);
+                        findings);
             });
         });
     }
@@ -256,7 +271,7 @@ public final class Receipts {
     }
 
     private void collect(
-            List<LocalTopic> topics, Map<Uuid, List<StopReport>> reports, StatusSnapshot statuses, Defects defects) {
+            List<LocalTopic> topics, Map<Uuid, List<StopReport>> reports, StatusSnapshot statuses, Findings findings) {
         Map<MirrorPartition, StopFigures> figures = new HashMap<>();
         List<StopReport> unconfirmed = new ArrayList<>();
         for (LocalTopic topic : topics) {
@@ -283,7 +298,8 @@ public final class Receipts {
                                 figures,
                                 starts,
                                 groups,
-                                defects.differences(topic.name(), statuses)),
+                                findings.defects().differences(topic.name(), statuses),
+ findings.gaps()),
                         groups.bytes() + topic.partitions() * PARTITION_BYTES));
                 if (queued.size() == 1) {
                     mirror.executor().post(this::writeQueued);
@@ -367,7 +383,8 @@ public final class Receipts {
             Map<MirrorPartition, StopFigures> figures,
             StartOffsets starts,
             ReceiptGroups groups,
-            List<String> defects) {
+            List<String> defects,
+            Map<MirrorPartition, OffsetGap> skipped) {
         long stoppedAtMs = stoppedAtMs(all);
         Optional<Receipt.Cut> cut = cuts.reached(topic, stoppedAtMs);
         List<PartitionReceipt> partitions = new ArrayList<>();
@@ -397,7 +414,7 @@ public final class Receipts {
             long handedOver = restored.filter(copy -> copy.restoredOffset() < copy.endOffset())
                     .map(CopyBack::endOffset)
                     .orElse(-1L);
-            partitions.add(figures.get(each.id())
+            PartitionReceipt row = figures.get(each.id())
                     .cutAt(cut.map(reached -> stoppedAtMs - reached.ageMs()).orElse(Long.MAX_VALUE))
                     .atLeast(handedOver)
                     .receipt(
@@ -408,9 +425,12 @@ public final class Receipts {
                             marks.aborted(),
                             source.pinned() != null,
                             trouble,
-                            starts.leftOut(number)));
+                            starts.leftOut(number));
+ partitions.add(OffsetGaps.addTo(row, skipped.get(each.id())));
         }
         partitions.sort(Comparator.comparingInt(PartitionReceipt::partition));
+        List<String> faults = new ArrayList<>(defects);
+        OffsetGaps.differences(topic, partitions).forEach(notice -> faults.add(notice.text()));
         return new Receipt(
                 mirror.name(),
                 topic.name(),
@@ -422,7 +442,7 @@ public final class Receipts {
                 topic.role().lastStop().forced(),
                 partitions,
                 groups.rows(),
-                differences(topic, starts, defects, notice -> cut.isEmpty() || !concernsSyncedOffsets(notice)),
+                differences(topic, starts, faults, notice -> cut.isEmpty() || !concernsSyncedOffsets(notice)),
                 groups.omitted(),
                 cut.isPresent() ? Long.valueOf(cut.get().ageMs()) : offsetsAgeMs(List.of(topic)),
                 false,

@@ -153,10 +153,12 @@ public final class StopCommands {
                             if (review.refusal() != null) {
                                 stop.refuse(admitted, review.refusal());
                             }
-                            return record(stop, review.refusal() == null ? topics : List.of());
+                            return recordWithGap(stop, review.refusal() == null ? admitted : List.of());
                         }),
                         recorded -> {},
                         stop.operation()::fail);
+            } else if (stop.hasOffsetGap()) {
+                mirror.onLoop(recordWithGap(stop, admitted), recorded -> {}, stop.operation()::fail);
             } else {
                 record(stop, topics);
             }
@@ -235,6 +237,21 @@ public final class StopCommands {
                 ? Optional.empty()
                 : Optional.of("topic " + topic + " starts later than on the source; it lacks the offsets "
                         + Texts.some(ranges));
+    }
+
+    /** As {@link #record}, after it has stored the offset gaps that the command asks for. */
+    private CompletionStage<Void> recordWithGap(PendingStop stop, List<LocalTopic> admitted) {
+        List<String> topics = admitted.stream().map(LocalTopic::name).toList();
+        if (!stop.hasOffsetGap() || topics.isEmpty()) {
+            return record(stop, topics);
+        }
+        return receipts.gaps().admit(topics, stop.operation().request().offsetGap(), review -> {
+            review.warnings().forEach(stop.operation()::warn);
+            if (review.refusal() != null) {
+                stop.refuse(admitted, review.refusal());
+            }
+            return record(stop, review.refusal() == null ? topics : List.of());
+        });
     }
 
     /** The stage completes when the metadata has the stop. The operation reports its failure. */
@@ -399,6 +416,10 @@ public final class StopCommands {
         Optional<LocalTopic> topic = mirror.cluster().topic(name);
         Receipt receipt = topic.map(receipts::of).orElse(null);
         if (receipt != null) {
+            if (operation.request().selection().permits().contains(Permit.OFFSET_GAP)
+                    && receipt.partitions().stream().anyMatch(row -> row.offsetGap() == null)) {
+                return TopicResults.invalidState(name, StatusCode.OFFSET_GAP_MISSED.of());
+            }
             String line = ReceiptText.line(receipt);
             if (operation.precedes(topic.get())) {
                 return new TopicResult(name, (short) 0, line, List.of(), FailoverLosses.of(receipt));

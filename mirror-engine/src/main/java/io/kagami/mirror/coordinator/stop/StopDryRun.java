@@ -204,6 +204,15 @@ final class StopDryRun {
                                     stop.finish(List.of());
                                     return;
                                 }
+                                GapReview gaps = stop.hasOffsetGap()
+                                        ? receipts.gaps().review(topics, statuses, stop.operation().request().offsetGap())
+                                        : GapReview.NONE;
+                                if (gaps.refusal() != null) {
+                                    stop.refuse(topics, gaps.refusal());
+                                    stop.finish(List.of());
+                                    return;
+                                }
+                                gaps.warnings().forEach(stop.operation()::warn);
                                 for (LocalTopic topic : topics) {
                                     ForwardReport forwarded = reports.get(topic.name());
                                     stop.add(result(
@@ -212,6 +221,7 @@ final class StopDryRun {
                                                     ? delays(round(rounds, topic, metadata, ends), forwarded, findings)
                                                     : cut == null ? List.of() : List.of(cut.forecast(topic.name())),
                                             forecast(topic, known, ends, metadata.isPresent()),
+                                            gaps.forecast(topic.name()),
                                             forwarded));
                                 }
                                 findings.warnings().forEach(stop.operation()::warn);
@@ -268,9 +278,10 @@ final class StopDryRun {
     }
 
     /** The CLI prints a result's causes instead of its message, so they include the forecast. */
-    private static TopicResult result(String topic, List<Notice> delays, Notice forecast, ForwardReport forwarded) {
+    private static TopicResult result(String topic, List<Notice> delays, Notice forecast, List<Notice> gap, ForwardReport forwarded) {
         List<Notice> causes = new ArrayList<>(delays);
         causes.add(forecast);
+        causes.addAll(gap);
         if (forwarded != null) {
             causes.add(StatusCode.FORWARD_ENDS.of());
             causes.addAll(forwarded.notes());

@@ -62,14 +62,20 @@ public record PushCost(long offsets, long bytes, long leading, long holes, long 
                     leading, rounded(leading / FILLERS_PER_SECOND), rounded(leading * FILLER_BYTES / 1e6)));
         }
         if (holes > partitions) {
-            double seconds = holes / MARKERS_PER_SECOND + holeRuns / MARKER_REQUESTS_PER_SECOND;
-            notices.add(
-                    StatusCode.PUSH_HOLES.of(holes, holeRuns, rounded(seconds), rounded(holes * MARKER_BYTES / 1e6)));
+            notices.add(StatusCode.PUSH_HOLES.of(holes, holeRuns, holeSeconds(), holeMegabytes()));
         }
         if (holes > 0) {
             notices.add(StatusCode.PUSH_MARKER_CLIENTS.of());
         }
         return notices;
+    }
+
+    public String holeSeconds() {
+        return rounded(holes / MARKERS_PER_SECOND + holeRuns / MARKER_REQUESTS_PER_SECOND);
+    }
+
+    public String holeMegabytes() {
+        return rounded(holes * MARKER_BYTES / 1e6);
     }
 
     private static String rounded(double value) {

@@ -36,6 +36,10 @@ public sealed interface TopicRole {
         public boolean isConsistent() {
             return options.contains(Permit.CONSISTENT);
         }
+
+        public boolean hasOffsetGap() {
+            return options.contains(Permit.OFFSET_GAP);
+        }
     }
 
     /** @param lastPusher the mirror that has pushed the topic since it was last mirrored, or null */

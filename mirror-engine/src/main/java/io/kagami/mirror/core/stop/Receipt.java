@@ -104,6 +104,7 @@ public record Receipt(
      * @param aborted transactions that were open and are aborted here
      * @param remark what is missing or uncertain, or null
      * @param leftOut what the start position has left out; not part of recordsBehind
+     * @param offsetGap null unless the failover has skipped offsets
      */
     public record PartitionReceipt(
             int partition,
@@ -119,7 +120,23 @@ public record Receipt(
             boolean sourceSilent,
             List<AbortedTransaction> aborted,
             String remark,
-            LeftOut leftOut) {}
+            LeftOut leftOut,
+            Gap offsetGap) {
+        public PartitionReceipt(int partition, int lastMirroredEpoch, long lastMirroredOffset, long lastMirroredTimestampMs, long endOffset,
+                long sourceEndOffset, long sourceEndAgeMs, long recordsBehind, long bytesBehind, long msBehind, boolean sourceSilent,
+                List<AbortedTransaction> aborted, String remark, LeftOut leftOut) {
+            this(partition, lastMirroredEpoch, lastMirroredOffset, lastMirroredTimestampMs, endOffset, sourceEndOffset,
+                    sourceEndAgeMs, recordsBehind, bytesBehind, msBehind, sourceSilent, aborted, remark, leftOut, null);
+        }
+
+        public PartitionReceipt withOffsetGap(Gap gap) {
+            return new PartitionReceipt(partition, lastMirroredEpoch, lastMirroredOffset, lastMirroredTimestampMs, endOffset, sourceEndOffset,
+                    sourceEndAgeMs, recordsBehind, bytesBehind, msBehind, sourceSilent, aborted, remark, leftOut, gap);
+        }
+    }
+
+    /** The offsets [startOffset, endOffset) have only the stop's control records. */
+    public record Gap(long startOffset, long endOffset, boolean estimated) {}
 
     /** A transaction open at the stop. */
     public record AbortedTransaction(long producerId, int producerEpoch, long firstOffset) {}

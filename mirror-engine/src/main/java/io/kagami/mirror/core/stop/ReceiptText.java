@@ -1,5 +1,8 @@
 package io.kagami.mirror.core.stop;
 
+import java.util.Comparator;
+import java.util.Objects;
+import java.util.Optional;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -32,6 +35,7 @@ public final class ReceiptText {
         if (receipt.forced()) {
             parts.add("forced");
         }
+        offsetGap(receipt).ifPresent(parts::add);
         if (receipt.cut() != null) {
             parts.add("at a consistent cut " + seconds(receipt.cut().ageMs()) + " before failover"
                     + (receipt.cut().counted()
@@ -45,6 +49,15 @@ public final class ReceiptText {
                 + (receipt.differences().isEmpty()
                         ? ""
                         : "; differences from the source: " + String.join("; ", receipt.differences()));
+    }
+
+    private static Optional<String> offsetGap(Receipt receipt) {
+        return receipt.partitions().stream()
+                .map(PartitionReceipt::offsetGap)
+                .filter(Objects::nonNull)
+                .max(Comparator.comparingLong(gap -> gap.endOffset() - gap.startOffset()))
+                .map(gap -> "up to " + (gap.endOffset() - gap.startOffset()) + " offsets skipped per partition"
+                        + (gap.estimated() ? " (an estimate, not a bound)" : ""));
     }
 
     /** @param ageMs -1 if it is unknown */

@@ -34,7 +34,7 @@ public record StopSequence(Step step, long stopId, LastPosition position, int ep
         EPOCH("bumping the leader epoch"),
         /** What is open at the source, and will never end here, is aborted. */
         ABORT("aborting open transactions"),
-        /** No producer of the source is remembered. */
+        /** No producer of the source is remembered, and the log ends above the offset gap, if there is one. */
         RESET("resetting producer state"),
         /** No producer id of the source is handed out here. */
         PRODUCER_IDS("reserving the source's producer IDs"),

@@ -9,6 +9,23 @@ class LagSampleTest {
     private static final LagSample IDLE = LagSample.UNKNOWN.observe(50, 10_000, 50, 10_000);
 
     @Test
+    void thePeakRateDecaysOnlyWhileThePartitionGrows() {
+        assertThat(IDLE.peakRate()).isNegative();
+        assertThat(IDLE.observe(900, 10_100, 900, 10_100).withRateSince(IDLE)).isEmpty();
+        LagSample burst = grown(IDLE, 5_000, 5_000);
+        assertThat(burst.peakRate()).isEqualTo(1_000);
+        assertThat(grown(burst, 0, 3_600_000).peakRate()).isEqualTo(1_000);
+        assertThat(grown(burst, 1, 3_600_000).peakRate()).isEqualTo(500);
+        assertThat(grown(IDLE, 0, 5_000).peakRate()).isZero();
+    }
+
+    private static LagSample grown(LagSample from, long offsets, long ms) {
+        long end = from.sourceEnd() + offsets;
+        long atMs = from.measuredAtMs() + ms;
+        return from.observe(end, atMs, end, atMs).withRateSince(from).orElseThrow();
+    }
+
+    @Test
     void aLogThatHasLostItsTailWasNotComplete() {
         LagSample afterCrash = IDLE.observe(-1, -1, 40, -1);
         assertThat(afterCrash.sourceEnd()).isEqualTo(50);

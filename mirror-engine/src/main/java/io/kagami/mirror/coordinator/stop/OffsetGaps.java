@@ -1,0 +1,155 @@
+package io.kagami.mirror.coordinator.stop;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.coordinator.lag.LagMemory;
+import io.kagami.mirror.coordinator.operation.TopicResults;
+import io.kagami.mirror.coordinator.stop.GapReview.Planned;
+import io.kagami.mirror.core.lag.LagSample;
+import io.kagami.mirror.core.stop.OffsetGap;
+import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.peer.CoordinatorCalls;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.Texts;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+
+/**
+ * Sizes the offset gaps of a failover, and stores them before the metadata has the stop. They do not change afterwards, so every leader and every
+ * coordinator derives the same end offset, however often a step is repeated. Used on the mirror's loop only.
+ */
+public final class OffsetGaps {
+    private final MirrorContext mirror;
+    private final PartitionLeaders leaders;
+    private final LagMemory lags;
+    private final StoredGaps stored;
+
+    /** One failover at a time, because a second must not replace the gaps of a stop that is just being recorded. */
+    private final Flow.Gate admissions;
+
+    public OffsetGaps(MirrorContext mirror, PartitionLeaders leaders, LagMemory lags) {
+        this.mirror = mirror;
+        this.leaders = leaders;
+        this.lags = lags;
+        this.stored = new StoredGaps(mirror);
+        this.admissions = new Flow.Gate(new Flow(mirror.executor()), 1);
+    }
+
+    /** @param size or {@link OffsetGap#AUTO} */
+    GapReview review(List<LocalTopic> topics, StatusSnapshot statuses, long size) {
+        lags.observe(statuses);
+        Map<At, PartitionStatus> parts = statuses.byPartition();
+        Map<String, List<Planned>> plans = new TreeMap<>();
+        List<String> withoutEnd = new ArrayList<>();
+        List<String> withoutRate = new ArrayList<>();
+        List<String> tooLarge = new ArrayList<>();
+        for (LocalTopic topic : topics) {
+            for (MirrorPartition id : mirror.partitionsOf(topic)) {
+                Optional<PartitionStatus> part = Optional.ofNullable(parts.get(new At(id.topic(), id.partition())));
+                LagSample sample = lags.sample(id);
+                long sourceEnd = Math.max(
+                        sample.sourceEnd(),
+                        part.map(status -> status.fetch().sourceEnd().offset()).orElse(-1L));
+                long mirroredEnd = Math.max(
+                        mirror.handedOverOffset(id),
+                        part.flatMap(PartitionStatus::log).map(Position::endOffset).orElse(Math.max(0, sample.completeEnd())));
+                long knownEnd = Math.max(sourceEnd, mirroredEnd);
+                OffsetGap gap = size == OffsetGap.AUTO
+                        ? OffsetGap.estimate(knownEnd, sample.peakRate(), lags.silentMs(sample))
+                        : new OffsetGap(knownEnd, size, false);
+                String name = id.topic() + "-" + id.partition();
+                if (gap.estimated() && sample.peakRate() < 0) {
+                    withoutRate.add(name);
+                } else if (gap.isTooLarge()) {
+                    tooLarge.add(name);
+                } else if (sourceEnd < 0) {
+                    withoutEnd.add(name);
+                }
+                plans.computeIfAbsent(id.topic(), absent -> new ArrayList<>()).add(new Planned(gap, mirroredEnd));
+            }
+        }
+        if (!withoutRate.isEmpty() || !tooLarge.isEmpty()) {
+            Notice refusal = withoutRate.isEmpty()
+                    ? StatusCode.OFFSET_GAP_TOO_LARGE.of(OffsetGap.SIZE_MAX, Texts.some(tooLarge))
+                    : StatusCode.OFFSET_GAP_RATE_UNKNOWN.of(Texts.some(withoutRate));
+            return new GapReview(refusal, Map.of(), List.of());
+        }
+        List<Notice> warnings = new ArrayList<>(TopicResults.naming(StatusCode.OFFSET_GAP_END_UNKNOWN, withoutEnd));
+        if (size == OffsetGap.AUTO && !topics.isEmpty()) {
+            warnings.add(StatusCode.OFFSET_GAP_ESTIMATED.of());
+        }
+        return new GapReview(null, plans, warnings);
+    }
+
+    /** Stores the gaps of those topics that are still mirrored, unless the review refuses them. The stage of {@code then} must record the stop. */
+    CompletableFuture<Void> admit(List<String> names, long size, Function<GapReview, CompletionStage<Void>> then) {
+        return admissions.run(() -> Stages.<StatusSnapshot>of(read -> leaders.statuses(names, read::complete))
+                .thenCompose(statuses -> {
+                    List<LocalTopic> topics = names.stream()
+                            .flatMap(name -> mirror.cluster().topic(name).stream())
+                            .filter(topic -> topic.role().isMirroredBy(mirror.name()))
+                            .toList();
+                    GapReview review = review(topics, statuses, size);
+                    return review.refusal() != null
+                            ? then.apply(review)
+                            : stored.write(topics, topic -> review.topics().get(topic.name()).stream()
+                                            .map(Planned::gap)
+                                            .toList())
+                                    .thenCompose(written -> then.apply(review));
+                }));
+    }
+
+    /** See {@link CoordinatorCalls#gapsOf}. */
+    public CompletableFuture<Map<MirrorPartition, OffsetGap>> of(List<MirrorPartition> partitions) {
+        List<MirrorPartition> skipping = partitions.stream()
+                .filter(id -> mirror.cluster()
+                        .topic(id.topic())
+                        .filter(topic -> topic.role().lastStop().hasOffsetGap())
+                        .isPresent())
+                .toList();
+        return skipping.isEmpty() ? CompletableFuture.completedFuture(Map.of()) : stored.read(skipping);
+    }
+
+    /** Adds the gap to a partition's receipt. A log that ends below it has not got it. */
+    static PartitionReceipt addTo(PartitionReceipt row, OffsetGap gap) {
+        if (gap == null || row.lastMirroredOffset() < 0) {
+            return row;
+        }
+        long endOffset = gap.endOffset(row.lastMirroredOffset());
+        return row.endOffset() >= 0 && row.endOffset() < endOffset
+                ? row
+                : row.withOffsetGap(new Receipt.Gap(
+                        row.lastMirroredOffset(), Math.max(endOffset, row.endOffset()), gap.estimated()));
+    }
+
+    /** What the receipt of a failover with a gap must name. */
+    static List<Notice> differences(LocalTopic topic, List<PartitionReceipt> rows) {
+        if (!topic.role().lastStop().hasOffsetGap()) {
+            return List.of();
+        } else if (rows.stream().anyMatch(row -> row.offsetGap() == null)) {
+            return List.of(StatusCode.OFFSET_GAP_MISSED.of());
+        }
+        return TopicResults.naming(
+                StatusCode.OFFSET_GAP_EXCEEDED,
+                rows.stream()
+                        .filter(row -> row.sourceEndOffset() > row.offsetGap().endOffset())
+                        .map(row -> String.valueOf(row.partition()))
+                        .toList());
+    }
+}
