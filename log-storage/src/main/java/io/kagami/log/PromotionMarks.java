@@ -78,7 +78,9 @@ final class PromotionMarks {
                     "log " + log.name() + " does not end in a producer reset of leader epoch " + leaderEpoch);
         }
         BatchHeader.stampLeaderEpoch(reset, 0, leaderEpoch);
-        for (long end = log.view().endOffset(); end < endOffset; end = log.view().endOffset()) {
+        for (long end = log.view().endOffset();
+                end < endOffset;
+                end = log.view().endOffset()) {
             BatchHeader.stampBaseOffset(reset, 0, end - 1 + Math.min(endOffset - end, Integer.MAX_VALUE));
             log.appendMirrored(reset.duplicate());
         }

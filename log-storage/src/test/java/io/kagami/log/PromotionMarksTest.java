@@ -119,9 +119,12 @@ class PromotionMarksTest {
             assertThat(log.view().damage()).isEmpty();
         }
         assertThat(marksFrom(reset)).allSatisfy(mark -> assertThat(mark)
-                .isEqualTo(new Mark(
-                        mark.offset(), -1, -1, EPOCH, new ControlRecord(ControlRecord.MIRROR_PID_RESET, 77))));
-        assertThat(marksFrom(reset + offsets / 2)).last().extracting(Mark::offset).isEqualTo(reset + offsets - 1);
+                .isEqualTo(
+                        new Mark(mark.offset(), -1, -1, EPOCH, new ControlRecord(ControlRecord.MIRROR_PID_RESET, 77))));
+        assertThat(marksFrom(reset + offsets / 2))
+                .last()
+                .extracting(Mark::offset)
+                .isEqualTo(reset + offsets - 1);
         assertThat(log.append(batch().build(), EPOCH).baseOffset()).isEqualTo(reset + offsets);
 
         log.truncateTo(mirroredEnd);

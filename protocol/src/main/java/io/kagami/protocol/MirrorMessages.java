@@ -189,7 +189,7 @@ public final class MirrorMessages {
                     operationId,
                     take(flags, TIMEOUT_OPTION, timeoutMs),
                     take(flags, MAX_LAG_OPTION, maxLagMs),
- offsetGap);
+                    offsetGap);
         }
 
         private static Long take(List<String> options, String prefix, Long field) {

@@ -1,7 +1,7 @@
 package io.kagami.cli.ledger;
 
-import io.kagami.cli.view.GapFacts;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.GapFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.LossTable;
 import io.kagami.cli.view.Numbers;

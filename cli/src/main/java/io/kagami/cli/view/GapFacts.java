@@ -38,7 +38,8 @@ public final class GapFacts {
         gaps.stream()
                 .mapToLong(gap -> (Long) gap.get("endOffset") - (Long) gap.get("startOffset"))
                 .max()
-                .ifPresent(largest -> answer.fact(LABEL, upTo(largest) + (estimated ? "; an estimate, not a bound" : "")));
+                .ifPresent(
+                        largest -> answer.fact(LABEL, upTo(largest) + (estimated ? "; an estimate, not a bound" : "")));
     }
 
     private static String upTo(long offsets) {

@@ -74,8 +74,7 @@ class OffsetGapIT {
             operator.done(PrivateApi.START_MIRROR_TOPICS, "m", TOPIC);
             Eventually.mirrored(PATIENCE, source.bootstrap(), kagami.bootstrap(), List.of(TOPIC));
             Eventually.succeeds(
-                    PATIENCE,
-                    () -> operator.done(PrivateApi.STOP_MIRROR_TOPICS, "m", TOPIC, "consistent", "dry-run"));
+                    PATIENCE, () -> operator.done(PrivateApi.STOP_MIRROR_TOPICS, "m", TOPIC, "consistent", "dry-run"));
             operator.done(PrivateApi.PAUSE_MIRROR_TOPICS, "m", TOPIC);
             operator.becomes("m", TOPIC, 0, partition -> partition.state().equals("PAUSED"));
         }
@@ -109,7 +108,14 @@ class OffsetGapIT {
     }
 
     private void assertExportable(KagamiProcess kagami, long endOffset) throws IOException {
-        Cli.kagami("storage", "export", exported.toString(), "--topics", TOPIC, "--bootstrap-server", kagami.bootstrap())
+        Cli.kagami(
+                        "storage",
+                        "export",
+                        exported.toString(),
+                        "--topics",
+                        TOPIC,
+                        "--bootstrap-server",
+                        kagami.bootstrap())
                 .ok();
         Path afterGap = exported.resolve("partitions/" + PARTITION).resolve("%020d.log".formatted(endOffset - 80));
         assertThat(Files.size(afterGap)).isPositive();

@@ -1,6 +1,5 @@
 package io.kagami.mirror.coordinator;
 
-import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.cut.ConsistentCuts;
@@ -34,6 +33,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.MirrorPeers;

@@ -8,7 +8,8 @@ import io.kagami.protocol.MirrorOperation;
  * @param timeoutMs how long a drain waits
  * @param offsetGap with {@link Permit#OFFSET_GAP}, the offsets to skip, or {@code OffsetGap.AUTO}; otherwise 0
  */
-public record OperationRequest(String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs, long offsetGap) {
+public record OperationRequest(
+        String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs, long offsetGap) {
     public OperationRequest(String id, MirrorOperation.Kind kind, TopicRequest selection, long timeoutMs) {
         this(id, kind, selection, timeoutMs, 0);
     }

@@ -153,7 +153,9 @@ final class StopRunner {
             mirror.onLoop(
                     events.gapOf(part.id()),
                     found -> {
-                        gapEnd = found.map(gap -> gap.endOffset(sequence.position().endOffset())).orElse(0L);
+                        gapEnd = found.map(
+                                        gap -> gap.endOffset(sequence.position().endOffset()))
+                                .orElse(0L);
                         next();
                     },
                     this::failed);

@@ -1,10 +1,10 @@
 package io.kagami.mirror.peer;
 
-import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.TotalLag;

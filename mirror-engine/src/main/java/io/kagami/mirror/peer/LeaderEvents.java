@@ -1,11 +1,9 @@
 package io.kagami.mirror.peer;
 
-import java.util.function.BiFunction;
-import java.util.Map;
-import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -14,10 +12,12 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.status.Notice;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.slf4j.Logger;

@@ -55,7 +55,8 @@ record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
             Map<At, StopReport> stops = new HashMap<>();
             reports.stream()
                     .filter(report -> report.position() != null && report.marks() != null)
-                    .forEach(report -> stops.put(new At(report.id().topic(), report.id().partition()), report));
+                    .forEach(report ->
+                            stops.put(new At(report.id().topic(), report.id().partition()), report));
             then.accept(new Ranges(stops));
         });
     }
@@ -64,7 +65,10 @@ record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
     CompletableFuture<Void> pass(List<FinalLog> all) {
         Map<At, List<FinalLog>> logs = all.stream()
                 .filter(log -> log.range().isPresent()
-                        && mirror.cluster().topic(log.id().topic()).filter(GapOffsets::hasGap).isPresent())
+                        && mirror.cluster()
+                                .topic(log.id().topic())
+                                .filter(GapOffsets::hasGap)
+                                .isPresent())
                 .collect(Collectors.groupingBy(FinalLog::at));
         if (logs.isEmpty()) {
             return CompletableFuture.completedFuture(null);

@@ -95,11 +95,19 @@ public final class GroupComparison {
                 .ifPresent(standings -> mirror.onLoop(
                         standings,
                         groups -> attempt(() -> needingLogs(ids, groups), failed)
-                                .ifPresent(names -> leaders.statuses(names, statuses -> gaps.ranges(topics, ranges -> attempt(
-                                                () -> remember(
-                                                        ids, rows(ids, groups, statuses.byPartition(), forwarded, ranges)),
-                                                failed)
-                                        .ifPresent(done)))),
+                                .ifPresent(names -> leaders.statuses(
+                                        names,
+                                        statuses -> gaps.ranges(topics, ranges -> attempt(
+                                                        () -> remember(
+                                                                ids,
+                                                                rows(
+                                                                        ids,
+                                                                        groups,
+                                                                        statuses.byPartition(),
+                                                                        forwarded,
+                                                                        ranges)),
+                                                        failed)
+                                                .ifPresent(done)))),
                         failed));
     }
 
@@ -141,7 +149,7 @@ public final class GroupComparison {
             Map<String, Standing> groups,
             Map<At, PartitionStatus> statuses,
             Set<String> forwarded,
- GapOffsets.Ranges ranges) {
+            GapOffsets.Ranges ranges) {
         Map<String, Set<At>> partitions = new HashMap<>();
         groups.forEach((group, standing) ->
                 partitions.put(group, new HashSet<>(standing.offsets().keySet())));
@@ -161,15 +169,19 @@ public final class GroupComparison {
                 SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
                 SyncedOffset last = synced.get(key);
                 long offset = offsetAfterStop(statuses.get(at), at, standing, last);
-                GroupDifference difference =
-                        GroupDifference.of(last, ranges.withoutGap(at, offset), standing.subscribed().contains(at.topic()));
+                GroupDifference difference = GroupDifference.of(
+                        last,
+                        ranges.withoutGap(at, offset),
+                        standing.subscribed().contains(at.topic()));
                 if (difference == GroupDifference.AHEAD
                         && last.sourceOffset()
                                 < starts.get(at.topic()).leftOut(at.partition()).endOffset()) {
                     difference = GroupDifference.LEFT_OUT;
                 } else if (forwarded.contains(at.topic())) {
                     difference = GroupDifference.ofForwarded(
-                            last, ranges.withoutGap(at, offset), standing.subscribed().contains(at.topic()));
+                            last,
+                            ranges.withoutGap(at, offset),
+                            standing.subscribed().contains(at.topic()));
                 }
                 boolean named = difference != null && selected;
                 if (offset >= 0 || named) {

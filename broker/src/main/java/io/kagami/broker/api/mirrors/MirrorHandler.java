@@ -1,6 +1,5 @@
 package io.kagami.broker.api.mirrors;
 
-import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
@@ -22,6 +21,7 @@ import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.stop.Drain;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Causes;

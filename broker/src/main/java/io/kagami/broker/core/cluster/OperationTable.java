@@ -1,7 +1,7 @@
 package io.kagami.broker.core.cluster;
 
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.OperationRequest;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;

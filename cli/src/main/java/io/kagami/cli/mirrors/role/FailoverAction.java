@@ -1,15 +1,15 @@
 package io.kagami.cli.mirrors.role;
 
-import picocli.CommandLine.TypeConversionException;
-import picocli.CommandLine.ITypeConverter;
-import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.view.Screen;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /** {@code kagami mirrors failover}: an unplanned failover. */
 @Command(
@@ -54,7 +54,8 @@ public final class FailoverAction extends StopAction {
             }
             long offsets = value.matches("\\d{1,15}") ? Long.parseLong(value) : -1;
             if (offsets < 1 || offsets > MirrorTopicsRequest.OFFSET_GAP_MAX) {
-                throw new TypeConversionException("expected auto, or a number from 1 to " + MirrorTopicsRequest.OFFSET_GAP_MAX);
+                throw new TypeConversionException(
+                        "expected auto, or a number from 1 to " + MirrorTopicsRequest.OFFSET_GAP_MAX);
             }
             return offsets;
         }

@@ -1,10 +1,10 @@
 package io.kagami.cli.mirrors.role;
 
-import io.kagami.cli.view.GapFacts;
 import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.mirrors.report.Outage;
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Findings;
+import io.kagami.cli.view.GapFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;

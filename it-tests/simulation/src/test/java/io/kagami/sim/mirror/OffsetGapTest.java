@@ -161,10 +161,13 @@ class OffsetGapTest {
             world.source.stopAll();
             world.world.nodes().forEach(node -> node.data().slow(20));
             world.operator.async(() -> world.operator.stopWithGap("all", HUGE));
-            world.await("the operation", () -> !world.auditor.operations().running().isEmpty());
+            world.await(
+                    "the operation", () -> !world.auditor.operations().running().isEmpty());
             world.run(world.random.nextInt(1_500));
             Node former = world.failOver(ledTopic, 0);
-            world.await("the stop", () -> world.topic("t1").desired() == Desired.STOPPED && Stops.all(world, Phase.STOPPED));
+            world.await(
+                    "the stop",
+                    () -> world.topic("t1").desired() == Desired.STOPPED && Stops.all(world, Phase.STOPPED));
             former.start();
             world.restartAll();
             ok(world.operator.stopWithGap("all", 1L));
@@ -296,7 +299,9 @@ class OffsetGapTest {
             SourceLog log = mirrored(world);
             long end = log.end;
             ok(world.operator.stopWithGap("t1", HUGE));
-            assertThat(world.operator.cli("mirrors", "verify", "m", "--topics", "t1").exitCode())
+            assertThat(world.operator
+                            .cli("mirrors", "verify", "m", "--topics", "t1")
+                            .exitCode())
                     .isZero();
             world.source.produce(log, 5);
             if (how.endsWith("writes")) {

@@ -406,7 +406,8 @@ final class PartitionAudit {
                 .filter(PartitionAudit::isReset)
                 .toList();
         require(
-                resets.size() == 1 || (resets.size() > 1 && topic.role().lastStop().hasOffsetGap()),
+                resets.size() == 1
+                        || (resets.size() > 1 && topic.role().lastStop().hasOffsetGap()),
                 Invariant.CLEAN_STOP,
                 () -> "is mirrored to " + position.endOffset() + " and has the resets " + resets);
         for (Stored reset : resets) {
@@ -465,8 +466,11 @@ final class PartitionAudit {
                 Invariant.SYNCED_OFFSETS,
                 () -> "is in epoch " + leaderEpoch + " and gets " + commit);
         boolean clamped = newest.desired() == Desired.STOPPED || permitted || leader.truncations() > 0;
+        // A start needs no permit to remove an offset gap, and first rewinds the groups at its end.
+        Stored passed = before == null ? null : leader.batches().get(before.offset() - 1);
+        boolean leavesGap = passed != null && isReset(passed) && origin(passed) == null;
         require(
-                before == null || offset >= before.offset() || clamped,
+                before == null || offset >= before.offset() || clamped || leavesGap,
                 Invariant.SYNCED_OFFSETS,
                 () -> "had " + before + " and gets " + commit);
     }

@@ -87,12 +87,14 @@ public final class LagMemory {
                             part.id(),
                             unrelated
                                     ? LagSample.UNKNOWN
-                                    : withRate(part.id(), sample(part.id())
-                                            .observe(
-                                                    end.offset(),
-                                                    shift(end.measuredAtMs(), fromWallMs),
-                                                    part.fetch().mirroredEnd(),
-                                                    shift(part.lastCompleteAtMs(), fromWallMs))));
+                                    : withRate(
+                                            part.id(),
+                                            sample(part.id())
+                                                    .observe(
+                                                            end.offset(),
+                                                            shift(end.measuredAtMs(), fromWallMs),
+                                                            part.fetch().mirroredEnd(),
+                                                            shift(part.lastCompleteAtMs(), fromWallMs))));
                 });
     }
 

@@ -1,6 +1,7 @@
 package io.kagami.mirror.coordinator.stop;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.lag.LagMemory;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.stop.GapReview.Planned;
@@ -18,7 +19,6 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
-import io.kagami.mirror.Texts;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -68,7 +68,9 @@ public final class OffsetGaps {
                         part.map(status -> status.fetch().sourceEnd().offset()).orElse(-1L));
                 long mirroredEnd = Math.max(
                         mirror.handedOverOffset(id),
-                        part.flatMap(PartitionStatus::log).map(Position::endOffset).orElse(Math.max(0, sample.completeEnd())));
+                        part.flatMap(PartitionStatus::log)
+                                .map(Position::endOffset)
+                                .orElse(Math.max(0, sample.completeEnd())));
                 long knownEnd = Math.max(sourceEnd, mirroredEnd);
                 OffsetGap gap = size == OffsetGap.AUTO
                         ? OffsetGap.estimate(knownEnd, sample.peakRate(), lags.silentMs(sample))

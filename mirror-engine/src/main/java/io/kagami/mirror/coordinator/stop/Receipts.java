@@ -1,7 +1,5 @@
 package io.kagami.mirror.coordinator.stop;
 
-import java.util.concurrent.CompletableFuture;
-import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.Failpoint;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -13,6 +11,7 @@ import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.mirror.core.stop.Drain;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
@@ -44,6 +43,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
@@ -223,7 +223,7 @@ public final class Receipts {
         mirror.whenDone(
                 Defects.readWithDamage(mirror, topics, Wait.PATIENTLY)
                         .thenCombine(cuts.prepareReceipts(topics), (defects, prepared) -> defects)
-.thenCombine(skipped, Findings::new),
+                        .thenCombine(skipped, Findings::new),
                 findings -> request(topics, findings),
                 failure -> {
                     LOG.atInfo()
@@ -299,7 +299,7 @@ public final class Receipts {
                                 starts,
                                 groups,
                                 findings.defects().differences(topic.name(), statuses),
- findings.gaps()),
+                                findings.gaps()),
                         groups.bytes() + topic.partitions() * PARTITION_BYTES));
                 if (queued.size() == 1) {
                     mirror.executor().post(this::writeQueued);
@@ -426,7 +426,7 @@ public final class Receipts {
                             source.pinned() != null,
                             trouble,
                             starts.leftOut(number));
- partitions.add(OffsetGaps.addTo(row, skipped.get(each.id())));
+            partitions.add(OffsetGaps.addTo(row, skipped.get(each.id())));
         }
         partitions.sort(Comparator.comparingInt(PartitionReceipt::partition));
         List<String> faults = new ArrayList<>(defects);

@@ -205,7 +205,13 @@ final class StopDryRun {
                                     return;
                                 }
                                 GapReview gaps = stop.hasOffsetGap()
-                                        ? receipts.gaps().review(topics, statuses, stop.operation().request().offsetGap())
+                                        ? receipts.gaps()
+                                                .review(
+                                                        topics,
+                                                        statuses,
+                                                        stop.operation()
+                                                                .request()
+                                                                .offsetGap())
                                         : GapReview.NONE;
                                 if (gaps.refusal() != null) {
                                     stop.refuse(topics, gaps.refusal());
@@ -278,7 +284,8 @@ final class StopDryRun {
     }
 
     /** The CLI prints a result's causes instead of its message, so they include the forecast. */
-    private static TopicResult result(String topic, List<Notice> delays, Notice forecast, List<Notice> gap, ForwardReport forwarded) {
+    private static TopicResult result(
+            String topic, List<Notice> delays, Notice forecast, List<Notice> gap, ForwardReport forwarded) {
         List<Notice> causes = new ArrayList<>(delays);
         causes.add(forecast);
         causes.addAll(gap);

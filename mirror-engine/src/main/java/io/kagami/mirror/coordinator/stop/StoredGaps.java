@@ -13,10 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /** Keeps the offset gaps of a mirror's stops, in one row for each topic ID. Used on the mirror's loop only. */
 final class StoredGaps {
@@ -71,7 +71,8 @@ final class StoredGaps {
 
     private CompletableFuture<Void> deleteUnused(Map<String, ByteBuffer> stored) {
         Set<String> used = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.role().isMirrored() || topic.role().lastStop().hasOffsetGap())
+                .filter(topic ->
+                        topic.role().isMirrored() || topic.role().lastStop().hasOffsetGap())
                 .map(topic -> topic.topicId().toString())
                 .collect(Collectors.toSet());
         Map<String, ByteBuffer> deletions = new LinkedHashMap<>();

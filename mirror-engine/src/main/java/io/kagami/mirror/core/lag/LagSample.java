@@ -9,7 +9,8 @@ import java.util.Optional;
  * @param offsetsAtMs when the topic's group offsets were last synced
  * @param peakRate the fastest recent growth of the source's end offset, in offsets per second
  */
-public record LagSample(long sourceEnd, long measuredAtMs, long completeEnd, long completeAtMs, long offsetsAtMs, double peakRate) {
+public record LagSample(
+        long sourceEnd, long measuredAtMs, long completeEnd, long completeAtMs, long offsetsAtMs, double peakRate) {
     public static final LagSample UNKNOWN = new LagSample(-1, -1, -1, -1, -1);
 
     /** In a stored sample, it stands for the time in the {@link LagClock}, so that the sample of an idle partition does not change. */
@@ -45,7 +46,8 @@ public record LagSample(long sourceEnd, long measuredAtMs, long completeEnd, lon
                 measured ? atMs : measuredAtMs,
                 caughtUp ? mirroredEnd : completeEnd,
                 caughtUp ? caughtUpAtMs : completeAtMs,
-                offsetsAtMs, peakRate);
+                offsetsAtMs,
+                peakRate);
     }
 
     public LagSample withOffsetsAt(long atMs) {
@@ -63,9 +65,12 @@ public record LagSample(long sourceEnd, long measuredAtMs, long completeEnd, lon
             return Optional.empty();
         }
         long offsets = sourceEnd - earlier.sourceEnd;
-        return Optional.of(withPeakRate(offsets <= 0
-                ? Math.max(0, peakRate)
-                : Math.max(offsets * 1000.0 / elapsedMs, peakRate * Math.pow(0.5, elapsedMs / PEAK_HALF_LIFE_MS))));
+        return Optional.of(withPeakRate(
+                offsets <= 0
+                        ? Math.max(0, peakRate)
+                        : Math.max(
+                                offsets * 1000.0 / elapsedMs,
+                                peakRate * Math.pow(0.5, elapsedMs / PEAK_HALF_LIFE_MS))));
     }
 
     /** When a log that ends at this offset last had every record, or -1. */
@@ -86,7 +91,8 @@ public record LagSample(long sourceEnd, long measuredAtMs, long completeEnd, lon
                 idle ? SHARED : measuredAtMs,
                 completeEnd,
                 idle ? SHARED : completeAtMs,
-                offsetsAtMs >= Math.max(0, clock.offsetsAtMs()) ? SHARED : offsetsAtMs, peakRate);
+                offsetsAtMs >= Math.max(0, clock.offsetsAtMs()) ? SHARED : offsetsAtMs,
+                peakRate);
     }
 
     /** Reverses {@link #share}. */
@@ -96,6 +102,7 @@ public record LagSample(long sourceEnd, long measuredAtMs, long completeEnd, lon
                 measuredAtMs == SHARED ? clock.idleAtMs() : measuredAtMs,
                 completeEnd,
                 completeAtMs == SHARED ? clock.idleAtMs() : completeAtMs,
-                offsetsAtMs == SHARED ? clock.offsetsAtMs() : offsetsAtMs, peakRate);
+                offsetsAtMs == SHARED ? clock.offsetsAtMs() : offsetsAtMs,
+                peakRate);
     }
 }

@@ -122,16 +122,56 @@ public record Receipt(
             String remark,
             LeftOut leftOut,
             Gap offsetGap) {
-        public PartitionReceipt(int partition, int lastMirroredEpoch, long lastMirroredOffset, long lastMirroredTimestampMs, long endOffset,
-                long sourceEndOffset, long sourceEndAgeMs, long recordsBehind, long bytesBehind, long msBehind, boolean sourceSilent,
-                List<AbortedTransaction> aborted, String remark, LeftOut leftOut) {
-            this(partition, lastMirroredEpoch, lastMirroredOffset, lastMirroredTimestampMs, endOffset, sourceEndOffset,
-                    sourceEndAgeMs, recordsBehind, bytesBehind, msBehind, sourceSilent, aborted, remark, leftOut, null);
+        public PartitionReceipt(
+                int partition,
+                int lastMirroredEpoch,
+                long lastMirroredOffset,
+                long lastMirroredTimestampMs,
+                long endOffset,
+                long sourceEndOffset,
+                long sourceEndAgeMs,
+                long recordsBehind,
+                long bytesBehind,
+                long msBehind,
+                boolean sourceSilent,
+                List<AbortedTransaction> aborted,
+                String remark,
+                LeftOut leftOut) {
+            this(
+                    partition,
+                    lastMirroredEpoch,
+                    lastMirroredOffset,
+                    lastMirroredTimestampMs,
+                    endOffset,
+                    sourceEndOffset,
+                    sourceEndAgeMs,
+                    recordsBehind,
+                    bytesBehind,
+                    msBehind,
+                    sourceSilent,
+                    aborted,
+                    remark,
+                    leftOut,
+                    null);
         }
 
         public PartitionReceipt withOffsetGap(Gap gap) {
-            return new PartitionReceipt(partition, lastMirroredEpoch, lastMirroredOffset, lastMirroredTimestampMs, endOffset, sourceEndOffset,
-                    sourceEndAgeMs, recordsBehind, bytesBehind, msBehind, sourceSilent, aborted, remark, leftOut, gap);
+            return new PartitionReceipt(
+                    partition,
+                    lastMirroredEpoch,
+                    lastMirroredOffset,
+                    lastMirroredTimestampMs,
+                    endOffset,
+                    sourceEndOffset,
+                    sourceEndAgeMs,
+                    recordsBehind,
+                    bytesBehind,
+                    msBehind,
+                    sourceSilent,
+                    aborted,
+                    remark,
+                    leftOut,
+                    gap);
         }
     }
 

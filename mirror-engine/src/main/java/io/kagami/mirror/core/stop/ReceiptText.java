@@ -1,14 +1,14 @@
 package io.kagami.mirror.core.stop;
 
-import java.util.Comparator;
-import java.util.Objects;
-import java.util.Optional;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.ToLongFunction;

@@ -22,6 +22,7 @@ class OffsetGapSizeTest {
     void nothingOverflows() {
         assertThat(OffsetGap.estimate(7, 1e18, 1L << 50).isTooLarge()).isTrue();
         assertThat(new OffsetGap(Long.MAX_VALUE - 5, 10, false).isTooLarge()).isTrue();
-        assertThat(new OffsetGap(1L << 60, OffsetGap.SIZE_MAX, false).isTooLarge()).isFalse();
+        assertThat(new OffsetGap(1L << 60, OffsetGap.SIZE_MAX, false).isTooLarge())
+                .isFalse();
     }
 }
