@@ -93,12 +93,13 @@ record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
         }
         standing.offsets().forEach((at, current) -> {
             for (FinalLog log : logs.getOrDefault(at, List.of())) {
-                long end = log.range().orElseThrow().highWatermark();
-                if (current.offset() >= log.mirroredEnd() && current.offset() < end) {
+                long passed = log.range().orElseThrow().highWatermark();
+                if (current.offset() >= log.mirroredEnd() && current.offset() < passed) {
                     There original = new There(current.offset(), current.leaderEpoch(), current.metadata());
                     commits.add(
                             group,
-                            new FencedOffset(log.id(), log.action(), current.offset(), end, original, false),
+                            new FencedOffset(
+                                    log.id(), log.action(), /* expected= */ current.offset(), passed, original, false),
                             applied -> {});
                 }
             }
