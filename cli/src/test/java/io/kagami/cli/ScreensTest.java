@@ -228,6 +228,33 @@ class ScreensTest {
     }
 
     @Test
+    void aDrainThatAwaitsQuietIsPossibleOnlyIfTheApplicationsHaveLeft() {
+        Notice forecast = new StopForecast(1, new FailoverLoss(-1, false, 0, true, 0, 0), 0L, Map.of()).toNotice("");
+        Notice quiet = StatusCode.DRAIN_AWAITS_QUIET.of(10);
+        TopicResult idle = TopicResult.of("clicks", Errors.NONE, forecast);
+        TopicResult waiting = TopicResult.of("orders", Errors.NONE, forecast, quiet);
+        TopicResult blocked = TopicResult.of("held", Errors.NONE, forecast, StatusCode.DRAIN_BLOCKED.of("paused"));
+
+        assertThat(drainPreview(idle)).startsWith("A drain is possible.\n");
+        assertThat(drainPreview(idle, waiting))
+                .startsWith("A drain is possible if the applications have left the source.\n")
+                .containsIgnoringWhitespaces("orders: " + quiet.text());
+        assertThat(drainPreview(waiting, blocked))
+                .startsWith("The drain is blocked for 1 topic: held\n")
+                .doesNotContain("is possible");
+    }
+
+    private String drainPreview(TopicResult... topics) {
+        shell.cluster.dryRun =
+                CompletableFuture.completedFuture(new MirrorResponse((short) 0, null, List.of(topics), List.of()));
+        assertThat(run(shell, "drain prod --topics all --dry-run"))
+                .as(shell::err)
+                .isZero();
+        assertFits(visible(shell));
+        return visible(shell);
+    }
+
+    @Test
     void anErrorWrapsAtSpacesOnlyInATerminal() {
         String message = "a reason of several words ".repeat(8) + "so run: kagami mirrors describe prod --failed";
         shell.cluster.answers.put(
