@@ -10,7 +10,7 @@ public final class ClusterReader {
     /** Why a tool that works on files refuses a node of a larger cluster. */
     static final String NOT_OFFLINE =
             "This node belongs to a cluster of several nodes, whose metadata can only be used while it runs."
-                    + " Start the cluster and run the command against it. For SCRAM credentials, use `kagami users create` as a super user that has a certificate or a PLAIN password.";
+                    + " Start the cluster and run the command against it. For SCRAM credentials, use the users create command as a super user that has a certificate or a PLAIN password.";
 
     private ClusterReader() {}
 

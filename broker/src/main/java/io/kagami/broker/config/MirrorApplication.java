@@ -162,7 +162,7 @@ public final class MirrorApplication {
         if (!needed.stream().allMatch(right -> access.check(right, AclResource.CLUSTER_MIRROR, definition.mirror()))) {
             throw new Refused(
                     Errors.CLUSTER_AUTHORIZATION_FAILED.code(),
-                    "This needs CREATE on a new mirror, and ALTER_CONFIGS and DESCRIBE_CONFIGS on an existing one. Grant them with kagami acls.");
+                    "This needs CREATE on a new mirror, and ALTER_CONFIGS and DESCRIBE_CONFIGS on an existing one. Grant them with the acls add command.");
         }
         if (isNew
                 && !Acl.WILDCARD.equals(definition.configs().get(MirrorKey.ACLS_EXCLUDE.key()))
@@ -213,7 +213,7 @@ public final class MirrorApplication {
         if (!problems.isEmpty()
                 && image.topics().values().stream()
                         .anyMatch(topic -> topic.role().isMirroredBy(mirror.name()))) {
-            String remedy = ". To accept that, first make this change with kagami configs --alter.";
+            String remedy = ". To accept that, first make this change with the configs alter command.";
             throw new Refused(
                     Errors.POLICY_VIOLATION.code(),
                     problems.stream().collect(Collectors.joining(remedy + "\n", "", remedy)));

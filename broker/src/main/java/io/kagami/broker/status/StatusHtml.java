@@ -100,7 +100,7 @@ final class StatusHtml {
                             .toList());
             if (mirrors.isEmpty()) {
                 html.add(
-                        "<section><h2>No mirrors</h2><p>Create one with <code>kagami mirrors create</code>.</p></section>\n");
+                        "<section><h2>No mirrors</h2><p>Create one with the <code>mirrors create</code> command.</p></section>\n");
             }
             mirrors.forEach(mirror -> mirror(mirror.status(), LagChart.of(mirror.history(), elapsedMs)));
             nodes(cluster);

@@ -24,7 +24,7 @@ final class ConfigReference {
 
             Set these in the file passed to `kagami server --config`, or with `--override key=value`. An unknown key or invalid value prevents startup.
 
-            Dynamic keys can also be changed without a restart, using `kagami configs --alter --entity-type brokers` or `kafka-configs`.
+            Dynamic keys can also be changed without a restart, using `kagami configs alter --entity-type brokers` or `kafka-configs`.
             A per-broker value overrides the cluster-wide default (`--entity-default`), which overrides the file.
             With several brokers, `min.insync.replicas` and `unclean.leader.election.enable` can be changed only cluster-wide.
             The replication throttles `leader.replication.throttled.rate` and `follower.replication.throttled.rate`, in bytes per second, exist only as dynamic configs.
@@ -42,7 +42,7 @@ final class ConfigReference {
             %s
             ## Topic configs
 
-            Set these when you create a topic, or with `kagami configs --alter --entity-type topics`. A topic without an override uses the broker config in the fourth column.
+            Set these when you create a topic, or with `kagami configs alter --entity-type topics`. A topic without an override uses the broker config in the fourth column.
             While a topic is mirrored, change its synced configs on the source.
 
             | Key | Default | Values | Broker config | Description |
@@ -50,7 +50,7 @@ final class ConfigReference {
             %s
             ## Mirror configs
 
-            Set these in the file passed to `kagami mirrors create NAME --mirror-config FILE`, or with `kagami configs --alter --entity-type cluster-mirrors`.
+            Set these in the file passed to `kagami mirrors create NAME --mirror-config FILE`, or with `kagami configs alter --entity-type cluster-mirrors`.
 
             | Key | Default | Type | Description |
             |---|---|---|---|

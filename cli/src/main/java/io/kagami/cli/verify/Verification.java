@@ -109,8 +109,8 @@ public final class Verification {
         metadata = wire.metadata(topicNames());
         partitions.stream()
                 .filter(this::isDenied)
-                .forEach(partition ->
-                        partition.giveUp("finding its leader needs DESCRIBE on the topic; grant it with kagami acls"));
+                .forEach(partition -> partition.giveUp(
+                        "finding its leader needs DESCRIBE on the topic; grant it with the acls add command"));
         partitions.stream().filter(partition -> !partition.isDone()).forEach(ready::add);
         List<MirrorFinding> findings = new ArrayList<>(topics.findings());
         try {

@@ -82,10 +82,11 @@ public final class CoordinatorLink {
                         retry(call, failingSinceMs, Texts.reason(failure));
                     } else if (unknown) {
                         call.response()
-                                .completeExceptionally(new Refused(
-                                        error.code(),
-                                        "The command may or may not have taken effect: " + Texts.reason(failure)
-                                                + ". Check with kagami mirrors describe before you repeat it."));
+                                .completeExceptionally(
+                                        new Refused(
+                                                error.code(),
+                                                "The command may or may not have taken effect: " + Texts.reason(failure)
+                                                        + ". Before you repeat it, check the result with the mirrors describe command."));
                     } else {
                         call.response().completeExceptionally(failure);
                     }

@@ -35,7 +35,6 @@ import io.kagami.protocol.client.ClusterClient;
 import io.kagami.protocol.client.NettyClusterClient;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.ClientSecurity;
-import io.kagami.protocol.status.CommandText;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoopGroup;
 import java.time.Duration;
@@ -197,11 +196,9 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
 
     private ClusterClient client(String mirror, MirrorConfig config, ClientSecurity security) {
         if (!config.problems().isEmpty()) {
-            return new DisabledClient("invalid stored "
-                    + MirrorConfig.invalid(config.problems()).getMessage() + "; correct it with "
-                    + CommandText.of(
-                            "kagami configs --alter --entity-type cluster-mirrors --entity-name {mirror}", mirror)
-                    + ", or delete the mirror");
+            return new DisabledClient(
+                    "invalid stored " + MirrorConfig.invalid(config.problems()).getMessage()
+                            + "; correct it with the configs alter command, or delete the mirror");
         }
         return new NettyClusterClient(
                 new ClientOptions(

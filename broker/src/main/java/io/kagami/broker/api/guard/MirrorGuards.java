@@ -89,7 +89,7 @@ public final class MirrorGuards {
                 return call.fail(
                         Errors.CLUSTER_AUTHORIZATION_FAILED,
                         Printable.of(call.session().principal())
-                                + " needs DESCRIBE on each topic and on the mirror that it belongs to; grant it with kagami acls.");
+                                + " needs DESCRIBE on each topic and on the mirror that it belongs to; grant it with the acls add command.");
             }
         }
         return call.proceed();

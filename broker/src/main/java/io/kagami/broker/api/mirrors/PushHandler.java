@@ -136,7 +136,7 @@ public final class PushHandler {
                     throw new Refused(
                             Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
                             "No " + (starts ? "writable" : "pushed") + " topic matches " + Printable.of(word)
-                                    + ", so nothing was changed. See kagami mirrors describe.");
+                                    + ", so nothing was changed. The mirrors describe command lists the mirror's topics.");
                 }
                 names.addAll(matches);
             }

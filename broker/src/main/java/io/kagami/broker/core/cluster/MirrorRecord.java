@@ -250,7 +250,8 @@ public sealed interface MirrorRecord extends ClusterRecord {
                             .anyMatch(each -> !each.hasEnded() && each.status().kind() == MirrorOperation.Kind.PUSH)) {
                 return Refusal.of(
                         MirrorError.CLUSTER_MIRROR_NOT_EMPTY,
-                        "Mirror '" + name + "' is starting a push. Wait for it with kagami mirrors wait.");
+                        "Mirror '" + name
+                                + "' is starting a push. Retry when that operation has ended; the mirrors operations command shows its state.");
             }
             return ClusterRules.checkEmpty(state, name, topic -> ClusterRules.replayedRole(state, topic))
                     .orElse(null);

@@ -61,7 +61,7 @@ public record OperationTable(Map<String, List<StoredOperation>> byMirror) {
                 ? null
                 : Refusal.of(
                         Errors.THROTTLING_QUOTA_EXCEEDED,
-                        "Too many operations of this mirror are running. Retry when some have ended; --operations lists them.");
+                        "Too many operations of this mirror are running. Retry when some have ended; the mirrors operations command lists them.");
     }
 
     /** The first request and the first result for an id are final, so a proposal can be repeated. */

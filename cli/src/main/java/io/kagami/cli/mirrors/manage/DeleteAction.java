@@ -72,7 +72,7 @@ public final class DeleteAction extends MirrorAction {
         MirrorDescription described = wire.describeMirrors(List.of(mirror)).get(0);
         if (!described.pushes().isEmpty()) {
             return notEmpty(
-                    "end the push of these topics first, with kagami mirrors push and --off",
+                    "end the push of these topics first, using the mirrors push command with --off",
                     described.pushes().stream()
                             .map(MirrorTopicDescription::topic)
                             .toList());

@@ -171,7 +171,7 @@ public final class Operations {
                     new Refused(
                             Errors.REQUEST_TIMED_OUT.code(),
                             "The operation made no progress for " + MirrorOperation.IDLE_MS_MAX / 1000
-                                    + " s, and may have changed some topics. Check with kagami mirrors describe, then repeat the command."));
+                                    + " s, and may have changed some topics. Check them with the mirrors describe command, then repeat the operation."));
         } else if (!operation.hasEnded()) {
             mirror.executor().after(POLL_MS, () -> watch(operation));
         }
@@ -186,8 +186,9 @@ public final class Operations {
         storeEnd(entry, status);
         MirrorResponse result = status.result();
         List<String> warnings = new ArrayList<>(result.warnings());
-        warnings.add("the end of operation " + status.id()
-                + " is not stored in the metadata yet, so a new coordinator may resume it; check with --operations");
+        warnings.add(
+                "the end of operation " + status.id()
+                        + " is not stored in the metadata yet, so a new coordinator may resume it; the mirrors operations command shows its state");
         mirror.executor().after(STORE_MS, () -> entry.reported()
                 .complete(status.withResult(result.with(result.topics(), warnings))));
     }
