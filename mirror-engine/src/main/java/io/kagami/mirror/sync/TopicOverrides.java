@@ -69,7 +69,7 @@ public final class TopicOverrides {
                 + " above the source's log start offset. "
                 + (configs.isDenied(topic)
                         ? Remedy.ALLOW_DESCRIBE_CONFIGS.text(Map.of())
-                        : "The mirror retries, and kagami mirrors describe shows the cause");
+                        : "The mirror retries, and the mirrors describe command shows the cause");
     }
 
     private Map<String, String> usable(String topic, List<Change> changes) {

@@ -12,7 +12,7 @@ import java.util.function.Consumer;
 /** Starts a topic whose ACLs could not be synced behind a DENY for everyone. The next successful round removes it. */
 final class TopicLock {
     private static final String NOTE =
-            "only super users have access until the source's ACLs can be synced; kagami mirrors describe shows why they cannot";
+            "only super users have access until the source's ACLs can be synced; the mirrors describe command shows why they cannot";
 
     private TopicLock() {}
 

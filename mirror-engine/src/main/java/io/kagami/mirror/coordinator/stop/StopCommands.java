@@ -206,7 +206,7 @@ public final class StopCommands {
                 .fullDisks()
                 .filter(disks -> statuses.of(topic).stream()
                         .anyMatch(part -> mirror.cluster().lacksSpace(part.id())))
-                .map(disks -> "; " + disks + ". Unlike a drain, kagami mirrors failover needs no space")
+                .map(disks -> "; " + disks + ". Unlike a drain, a failover needs no space")
                 .orElse("");
     }
 
