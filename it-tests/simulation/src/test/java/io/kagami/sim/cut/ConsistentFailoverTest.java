@@ -87,6 +87,8 @@ class ConsistentFailoverTest {
 
     /** Leaves a transaction that must be dropped, and one that is kept although its marker follows the other's. */
     private void tangle(int version) {
+        transactions.duplicates = 0;
+        transactions.withdrawals = 0;
         TransactionalId kept = transactions.register("kept", 70_000, -1, version);
         TransactionalId torn = transactions.register("torn", 70_001, -1, version);
         world.source.log(LAGGING.topic(), LAGGING.partition()).delayMs = Integer.MAX_VALUE;
@@ -171,6 +173,11 @@ class ConsistentFailoverTest {
         world.await("the offsets", () -> world.committed(Pipelines.ROUTER, Pipelines.INPUT, 0) == routed);
         Operator.ok(world.operator.stop(ALL));
         assertThat(world.operator.receipts()).isNotEmpty().allMatch(receipt -> receipt.cut() == null);
+    }
+
+    /** The cut does not keep retention from deleting what an application has yet to consume; the failover is then refused. */
+    private void keepInput() {
+        world.source.configs.get(Pipelines.INPUT).clear();
     }
 
     @ParameterizedTest
@@ -334,6 +341,7 @@ class ConsistentFailoverTest {
     void aPausedTopicHoldsRetentionBackUntilTheCutIsDiscarded() {
         simulate(1, PipelineMix.steady(2, 2_000), () -> {
             world.configs.put("failover.consistent.stall.ms", "20000");
+            keepInput();
             startWithCut();
             Operator.ok(world.operator.pause(Pipelines.CHANGELOG));
             world.run(2_000);
@@ -355,6 +363,7 @@ class ConsistentFailoverTest {
     @Test
     void aFailoverGoesBackToWhereAPausedTopicHasStoppedTheCut() {
         simulate(1, PipelineMix.steady(1, 2_000), () -> {
+            keepInput();
             startWithCut();
             Operator.ok(world.operator.pause(Pipelines.CHANGELOG));
             world.run(10_000);

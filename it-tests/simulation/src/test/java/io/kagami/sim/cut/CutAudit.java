@@ -17,7 +17,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -71,7 +70,7 @@ public final class CutAudit {
         final List<TopicImage> topics = new ArrayList<>();
 
         /** The batches that consumers could read before the stop. */
-        final Map<TopicPartition, NavigableMap<Long, ReplicaLog.Stored>> before = new LinkedHashMap<>();
+        final Map<TopicPartition, List<ReplicaLog.Stored>> before = new LinkedHashMap<>();
 
         final Map<TopicPartition, Snapshot> released = new LinkedHashMap<>();
         final Map<String, Receipt> receipts = new TreeMap<>();
@@ -121,8 +120,8 @@ public final class CutAudit {
                     stop.before.put(
                             new TopicPartition(name, number),
                             log == null
-                                    ? new TreeMap<>()
-                                    : new TreeMap<>(log.batches()).headMap(world.auditor.copiedEnd(topic, number), false));
+                                    ? List.of()
+                                    : List.copyOf(new TreeMap<>(log.batches()).headMap(world.auditor.copiedEnd(topic, number)).values()));
                 }
             }
         }
@@ -189,7 +188,10 @@ public final class CutAudit {
         };
     }
 
-    private void judge(Stop stop, Map<TopicPartition, Snapshot> found) {
+    private void judge(Stop stop, Map<TopicPartition, Snapshot> snapshots) {
+        Map<TopicPartition, Snapshot> found = new LinkedHashMap<>(snapshots);
+        found.replaceAll((partition, snapshot) -> snapshot.withoutGap(
+                stop.receipts.get(partition.topic()).partitions().get(partition.partition())));
         stop.claim().ifPresent(cut -> judgeCut(stop, cut, found));
     }
 
@@ -219,7 +221,7 @@ public final class CutAudit {
         List<LedgerEntry> entries = world.auditor.stores().ledger(receipt.topicId(), partition.partition()).stream()
                 .filter(entry -> entry.kind() == LedgerEntry.Kind.BEYOND_CUT && entry.mark() == stop.id)
                 .toList();
-        for (ReplicaLog.Stored dropped : stop.before.get(partition).tailMap(end).values()) {
+        for (ReplicaLog.Stored dropped : stop.before.get(partition).stream().filter(batch -> batch.next() > end).toList()) {
             facts.add(Fact.TRUNCATED);
             require(
                     stop,

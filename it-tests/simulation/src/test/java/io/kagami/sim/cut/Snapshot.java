@@ -1,5 +1,6 @@
 package io.kagami.sim.cut;
 
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
@@ -73,6 +74,14 @@ record Snapshot(long startOffset, List<Record> visible, Map<String, Long> offset
             groups.forEach(group -> offsets.put(group, reader.committed(group, partition.topic(), partition.partition())));
             return new Snapshot(start, reader.records.consume(partition, start, end), offsets);
         });
+    }
+
+    /** A group at the end of an offset gap reads the same records as one at its start. */
+    Snapshot withoutGap(Receipt.PartitionReceipt stop) {
+        Map<String, Long> moved = new HashMap<>(offsets);
+        moved.replaceAll((group, offset) ->
+                stop.offsetGap() != null && offset == stop.endOffset() ? stop.lastMirroredOffset() : offset);
+        return new Snapshot(startOffset, visible, moved);
     }
 
     /** A group without an offset begins at the start of the log. */

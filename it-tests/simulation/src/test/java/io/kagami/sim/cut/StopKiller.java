@@ -62,7 +62,7 @@ public final class StopKiller {
     }
 
     private void onReached(Object name) {
-        if (!name.equals(failpoint) || skipped-- > 0 || world.image() == null) {
+        if (!name.equals(failpoint) || skipped-- > 0) {
             return;
         }
         failpoint = null;
@@ -70,7 +70,7 @@ public final class StopKiller {
                 .filter(node -> node.process() == world.scheduler().process())
                 .findAny()
                 .orElseThrow();
-        int coordinator =
+        int coordinator = world.image() == null ? -1 :
                 world.image().topics().get("__mirror_state").partition(0).leader();
         world.note("FAULT", "the " + victim + " is killed at " + name);
         kill.accept(victim == Victim.LEADER || coordinator < 0 ? current : world.node(coordinator));

@@ -42,7 +42,7 @@ final class Disaster {
         aimFault();
         for (int attempt = 0; attempt < ATTEMPTS && !mirrored().isEmpty(); attempt++) {
             world.mirror.run((long) attempt * RETRY_MS);
-            Order order = new Order(command, mirrored(), world.failoverOptions(command), Order.TIMEOUT_MS);
+            Order order = new Order(command, mirrored(), world.failoverOptions(command, random.nextBoolean() ? Order.SMALL_GAP : Order.ESTIMATED_GAP), Order.TIMEOUT_MS);
             commands.start(attempt > 0 && random.nextBoolean() ? order.with("force") : order);
             world.simulated.scheduler().awaitUntil(Order.TIMEOUT_MS, () -> commands.areIdle() || mirrored().isEmpty());
         }
@@ -73,7 +73,7 @@ final class Disaster {
         killer.disarm();
         for (int attempt = 0; attempt < ATTEMPTS && !mirrored().isEmpty(); attempt++) {
             Order order =
-                    new Order(Command.FAILOVER, mirrored(), world.failoverOptions(Command.FAILOVER), Order.TIMEOUT_MS);
+                    new Order(Command.FAILOVER, mirrored(), world.failoverOptions(Command.FAILOVER, Order.SMALL_GAP), Order.TIMEOUT_MS);
             commands.start(attempt > 0 ? order.with("force") : order);
             commands.awaitIdle();
         }

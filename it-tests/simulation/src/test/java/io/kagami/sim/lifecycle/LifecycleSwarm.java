@@ -254,12 +254,14 @@ final class LifecycleSwarm {
             command = brief ? command : Mix.pick(random, world.role(name).exitsOfPipelines());
             topics = world.role(name) == Role.MIRRORED ? List.of(name) : Pipelines.TOPICS;
         }
+        List<String> options = new ArrayList<>(world.failoverOptions(command, Order.SMALL_GAP));
+        if (!command.permissions.isEmpty() && random.nextBoolean()) {
+            options.add(Mix.pick(random, command.permissions));
+        }
         return new Order(
                 command,
                 command == Command.CONSISTENT && random.nextInt(5) > 0 ? world.topics() : topics,
-                command.permissions.isEmpty() || random.nextBoolean()
-                        ? List.of()
-                        : List.of(Mix.pick(random, command.permissions)),
+                options,
                 Mix.pick(random, List.of(1_000L, 12_000L, Order.TIMEOUT_MS)));
     }
 

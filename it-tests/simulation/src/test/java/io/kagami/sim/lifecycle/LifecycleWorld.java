@@ -1,5 +1,6 @@
 package io.kagami.sim.lifecycle;
 
+import java.util.ArrayList;
 import java.util.stream.Stream;
 import io.kagami.sim.source.Transactions;
 import io.kagami.sim.cut.Pipelines;
@@ -86,8 +87,12 @@ final class LifecycleWorld {
     }
 
     /** Draws the options that choose how a failover treats offsets. */
-    List<String> failoverOptions(Command command) {
-        return List.of();
+    List<String> failoverOptions(Command command, String gap) {
+        List<String> options = new ArrayList<>();
+        if ((command == Command.FAILOVER || command == Command.CONSISTENT) && random.nextInt(5) == 0) {
+            options.add(gap);
+        }
+        return options;
     }
 
     long nowMs() {

@@ -10,6 +10,11 @@ record Order(Command command, List<String> topics, List<String> options, long ti
     /** Covers the 30 seconds for which a drain watches the source's writers, and a push waits for late writes. */
     static final long TIMEOUT_MS = 50_000;
 
+    static final String ESTIMATED_GAP = "offset-gap";
+
+    /** Small, because a push pays for each skipped offset. */
+    static final String SMALL_GAP = "offset-gap=30";
+
     private static final String DRY_RUN = "dry-run";
 
     static Order of(Command command, String topic, String... options) {
@@ -38,9 +43,11 @@ record Order(Command command, List<String> topics, List<String> options, long ti
                 topics,
                 List.of(),
                 Stream.concat(Stream.ofNullable(command.option), options.stream())
+                        .map(option -> option.equals(SMALL_GAP) ? ESTIMATED_GAP : option)
                         .toList(),
                 operationId,
                 command.hasTimeout() ? timeoutMs : null,
-                null);
+                null,
+                options.contains(SMALL_GAP) ? 30L : null);
     }
 }

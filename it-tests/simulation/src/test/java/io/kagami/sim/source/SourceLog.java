@@ -161,6 +161,17 @@ public final class SourceLog {
         this.written = written;
     }
 
+    /** All identity hashes are equal in a simulation, which would make each lookup of a log a search. */
+    @Override
+    public int hashCode() {
+        return name.hashCode();
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return this == other;
+    }
+
     public SourceLog copy() {
         SourceLog copy = new SourceLog(env, name, written);
         copy.become(this);
