@@ -53,6 +53,24 @@ groups:
           summary: "Mirror {{ $labels.mirror }} cannot complete its {{ $labels.sync }} sync."
           remedy: "Read the sync error in kagami mirrors describe -- {{ $labels.mirror }}, and check the ACLs of the mirror on the source."
 
+      - alert: KagamiCutMissing
+        expr: max by (job, mirror) (kagami_mirror_cut_missing) == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} has no consistent cut, so a failover can tear or repeat transactions."
+          remedy: "Read the reason in kagami mirrors describe -- {{ $labels.mirror }}, and look it up in docs/reference/status-codes.md."
+
+      - alert: KagamiCutOld
+        expr: max by (job, mirror) (kagami_mirror_cut_age_seconds > 60)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The consistent cut of mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} old."
+          remedy: "Read what it waits for in kagami mirrors describe -- {{ $labels.mirror }}. Resume paused topics, and remove the lag."
+
       - alert: KagamiMirrorRetentionGap
         expr: |
           sum by (job, mirror) (increase(kagami_mirror_retention_gaps_total[15m])) > 0

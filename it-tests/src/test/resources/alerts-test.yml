@@ -108,6 +108,21 @@ tests:
         exp_samples:
           - {labels: '{alertname="KagamiSourceWrittenAfterDrain"}', value: 1}
 
+  - name: one cut is lost at minute 2, and another stops advancing
+    interval: 1m
+    input_series:
+      - {series: 'kagami_mirror_cut_missing{job="kagami", instance="a", mirror="lost"}', values: 0 0 1x6}
+      - {series: 'kagami_mirror_cut_missing{job="kagami", instance="b", mirror="lost"}', values: 0x8}
+      - {series: 'kagami_mirror_cut_age_seconds{job="kagami", instance="a", mirror="old"}', values: 1 1 61+60x6}
+      - {series: 'kagami_mirror_cut_age_seconds{job="kagami", instance="b", mirror="old"}', values: NaN NaN NaN NaN NaN NaN NaN NaN}
+    promql_expr_test:
+      - {expr: 'ALERTS{alertstate="firing"}', eval_time: 6m, exp_samples: []}
+      - expr: count by (alertname, mirror) (ALERTS{alertstate="firing"})
+        eval_time: 7m
+        exp_samples:
+          - {labels: '{alertname="KagamiCutMissing", mirror="lost"}', value: 1}
+          - {labels: '{alertname="KagamiCutOld", mirror="old"}', value: 1}
+
   - name: a sync fails and has never succeeded
     interval: 1m
     input_series:

@@ -14,6 +14,7 @@ import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.MirrorHealth;
@@ -34,12 +35,32 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The responses for the mirror {@code prod}, with the codes and values that the engine sends. Unless it is healthy, it forwards {@code orders}. */
+/** The responses for the mirror {@code prod}, with the codes and values that the engine sends. With a dead source or a refused drain, it forwards {@code orders}. */
 final class Scenario {
     enum Kind {
         HEALTHY,
         DEAD_SOURCE,
-        REFUSED_DRAIN
+        REFUSED_DRAIN,
+        /** The source is dead, and the failover goes to the cut. */
+        CONSISTENT_CUT,
+        /** The same, but the failover is an ordinary one. */
+        UNUSED_CUT,
+        /** The same, but the failover does not reach the cut. */
+        MISSED_CUT,
+        /** The source denies an internal topic, so a consistent failover is refused. */
+        NO_CUT;
+
+        boolean isConsistent() {
+            return this == CONSISTENT_CUT || this == MISSED_CUT || this == NO_CUT;
+        }
+
+        boolean hasCut() {
+            return this == CONSISTENT_CUT || this == UNUSED_CUT || this == MISSED_CUT;
+        }
+
+        boolean forwards() {
+            return this == DEAD_SOURCE || this == REFUSED_DRAIN;
+        }
     }
 
     private static final Instant OUTAGE = Instant.parse("2026-12-30T04:33:47Z");
@@ -48,6 +69,11 @@ final class Scenario {
     private static final String FORWARDED = "orders";
     private static final Map<String, Integer> PARTITIONS = Map.of("clicks", 6, FORWARDED, 3, "payments", 2);
     private static final short OK = 0;
+    private static final long CUT_AGE_MS = 49_600;
+    private static final long RECEIPT_CUT_AGE_MS = 66_400;
+    private static final Notice DENIED = StatusCode.CUT_DENIED.of("__transaction_state");
+    private static final Notice UNPROVEN =
+            StatusCode.CUT_UNPROVEN.of().with("reason", DENIED.text()).causedBy(List.of(DENIED));
 
     private final Kind kind;
     private final boolean dead;
@@ -69,7 +95,7 @@ final class Scenario {
 
     Scenario(Kind kind, List<String> topics) {
         this.kind = kind;
-        this.dead = kind == Kind.DEAD_SOURCE;
+        this.dead = kind == Kind.DEAD_SOURCE || kind.hasCut();
         topics.forEach(topic -> partitions.put(topic, PARTITIONS.getOrDefault(topic, 1)));
         source = dead
                 ? StatusCode.SOURCE_UNREACHABLE
@@ -96,12 +122,14 @@ final class Scenario {
                         null,
                         List.of(new MirrorListing("prod", partitions.size(), "id", "kafka1:9092", null, null))));
         cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, check());
-        List<Notice> notices = dead
-                ? List.of(StatusCode.STOP_WITHOUT_SOURCE
-                        .of()
-                        .with("since", OUTAGE)
-                        .with("source", source.text()))
-                : List.of();
+        List<Notice> notices = new ArrayList<>();
+        if (dead) {
+            notices.add(
+                    StatusCode.STOP_WITHOUT_SOURCE.of().with("since", OUTAGE).with("source", source.text()));
+        }
+        if (kind.hasCut()) {
+            notices.add(kind.isConsistent() ? StatusCode.CUT_COUNTED.of() : StatusCode.CUT_AVAILABLE.of(cut().age()));
+        }
         cluster.dryRun = CompletableFuture.completedFuture(new MirrorResponse(
                 OK,
                 null,
@@ -112,7 +140,12 @@ final class Scenario {
         cluster.answers.put(
                 PrivateApi.STOP_MIRROR_TOPICS,
                 new MirrorResponse(
-                        OK, null, names().map(topic -> result(topic, drain)).toList(), List.of()));
+                        OK,
+                        null,
+                        names().map(topic -> result(topic, drain)).toList(),
+                        List.of(),
+                        null,
+                        resultNotices()));
         List<String> receipts = names().filter(topic -> !isInUse(topic))
                 .map(topic -> receipt(topic, drain))
                 .toList();
@@ -126,6 +159,28 @@ final class Scenario {
         cluster.answers.put(
                 PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
                 new DescribeClusterMirrorsResponse(OK, null, null, List.of(description()), List.of(), List.of()));
+    }
+
+    private List<Notice> resultNotices() {
+        return switch (kind) {
+            case CONSISTENT_CUT ->
+                List.of(
+                        StatusCode.CUT_REACHED.of("67 s").with("ageMs", RECEIPT_CUT_AGE_MS),
+                        StatusCode.CUT_COUNTED.of());
+            case MISSED_CUT -> List.of(StatusCode.CUT_MISSED.of());
+            default -> List.of();
+        };
+    }
+
+    private CutStatus cut() {
+        if (kind == Kind.NO_CUT) {
+            return new CutStatus(-1, false, List.of(UNPROVEN));
+        }
+        return kind.hasCut() ? new CutStatus(CUT_AGE_MS, true, List.of()) : null;
+    }
+
+    private static TopicResult refused(String topic) {
+        return TopicResult.of(topic, Errors.INVALID_REQUEST, UNPROVEN);
     }
 
     private Stream<String> names() {
@@ -166,7 +221,8 @@ final class Scenario {
                 List.of(),
                 List.of(),
                 names().map(topic -> new MirrorHealth.TopicLoss(topic, risk())).toList(),
-                offsetsAgeMs());
+                offsetsAgeMs(),
+                cut());
         List<MirrorSync> syncs = Stream.of("groups", "configs")
                 .map(name -> new MirrorSync(
                         name,
@@ -176,7 +232,7 @@ final class Scenario {
                         List.of(),
                         new SyncNotes(List.of(), List.of(), List.of())))
                 .toList();
-        List<ForwardedTopic> forwards = kind == Kind.HEALTHY
+        List<ForwardedTopic> forwards = !kind.forwards()
                 ? List.of()
                 : List.of(new ForwardedTopic(
                         FORWARDED,
@@ -229,30 +285,57 @@ final class Scenario {
                         FindingKind.SYNC.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("configs: " + FAULT)),
                         FindingKind.SYNC.of(Severity.ERROR, StatusCode.SYNC_FAILED.of("groups: " + FAULT)))
                 : List.of();
+        if (cut() != null) {
+            Notice problem = kind.hasCut()
+                    ? StatusCode.CUT_OLD.of(cut().age())
+                    : cut().remarks().get(0);
+            findings = Stream.concat(findings.stream(), Stream.of(FindingKind.CUT.of(Severity.ERROR, problem)))
+                    .toList();
+        }
         int total = partitions.values().stream().mapToInt(Integer::intValue).sum();
         return new CheckClusterMirrorResponse(
-                OK, null, partitions.size(), total, dead ? -1 : 0, findings, offsetsAgeMs());
+                OK, null, partitions.size(), total, dead ? -1 : 0, findings, offsetsAgeMs(), cut());
     }
 
     private TopicResult forecast(String topic) {
+        if (kind == Kind.NO_CUT) {
+            return refused(topic);
+        }
         List<Notice> causes = new ArrayList<>();
+        FailoverLoss loss = risk();
+        if (kind.isConsistent()) {
+            boolean shared = topic.equals("payments");
+            causes.add(StatusCode.CUT_FORECAST
+                    .of(cut().age(), 4, 40, 9_000, shared ? 12 : 0)
+                    .with("ageMs", CUT_AGE_MS)
+                    .with("salvage", true));
+            loss = new FailoverLoss(-1, false, 40, false, CUT_AGE_MS, 0);
+        }
         if (isInUse(topic)) {
             causes.add(StatusCode.DRAIN_BLOCKED.of("applications still use the source"));
         }
-        causes.add(new StopForecast(partitions.get(topic), risk(), offsetsAgeMs(), Map.of())
+        causes.add(new StopForecast(partitions.get(topic), loss, offsetsAgeMs(), Map.of())
                 .toNotice("would become writable; its lag is " + (dead ? "unknown" : "0")));
-        if (kind != Kind.HEALTHY && topic.equals(FORWARDED)) {
+        if (kind.forwards() && topic.equals(FORWARDED)) {
             causes.add(StatusCode.FORWARD_ENDS.of());
             causes.addAll(forwardNotes());
         }
         return new TopicResult(topic, OK, Notice.join(causes), causes);
     }
 
+    /** Of each partition. */
+    private int recordsBehind() {
+        return kind == Kind.CONSISTENT_CUT ? 10 : 0;
+    }
+
     private long behindMs() {
-        return dead ? 65_500 : 300;
+        return kind == Kind.CONSISTENT_CUT ? RECEIPT_CUT_AGE_MS : dead ? 65_500 : 300;
     }
 
     private TopicResult result(String topic, boolean drain) {
+        if (kind == Kind.NO_CUT) {
+            return refused(topic);
+        }
         if (isInUse(topic)) {
             Notice timeout = StatusCode.NOT_DRAINED.of(30, "applications still use the source");
             return new TopicResult(
@@ -261,7 +344,8 @@ final class Scenario {
                     timeout.text(),
                     Stream.concat(Stream.of(timeout), forwardNotes().stream()).toList());
         }
-        FailoverLoss loss = FailoverLoss.ofReceipt(STOPPED_AT_MS, drain, 0, dead, behindMs(), behindMs(), 0);
+        FailoverLoss loss = FailoverLoss.ofReceipt(
+                STOPPED_AT_MS, drain, recordsBehind() * partitions.get(topic), dead, behindMs(), behindMs(), 0);
         return new TopicResult(topic, OK, dead ? "lag at failover unknown" : "lag 0", List.of(), loss);
     }
 
@@ -269,18 +353,32 @@ final class Scenario {
         String rows = IntStream.range(0, partitions.get(topic))
                 .mapToObj(i ->
                         """
-                        {"partition":%d,"lastMirroredOffset":5000,"endOffset":5001,"sourceEndOffset":5000,"recordsBehind":0,
+                        {"partition":%d,"lastMirroredOffset":5000,"endOffset":5001,"sourceEndOffset":5000,"recordsBehind":%d,
                          "sourceEndAgeMs":%d,"msBehind":%d,"sourceSilent":%b,"aborted":[]}"""
-                                .formatted(i, behindMs(), behindMs(), dead))
+                                .formatted(i, recordsBehind(), behindMs(), behindMs(), dead))
                 .collect(Collectors.joining(","));
+        String cut =
+                switch (kind) {
+                    case CONSISTENT_CUT -> "\"cut\":{\"ageMs\":" + RECEIPT_CUT_AGE_MS + ",\"counted\":true},";
+                    case MISSED_CUT -> "\"cutMissed\":true,";
+                    default -> "";
+                };
+        Notice difference = kind == Kind.MISSED_CUT
+                ? StatusCode.CUT_MISSED
+                        .of()
+                        .with(
+                                "reason",
+                                StatusCode.CUT_LOG_TRUNCATED.of("orders-1").cause())
+                : StatusCode.OFFSETS_OUTDATED.of();
         return """
-                {"mirror":"prod","topic":"%s","stoppedAtMs":%d,"drained":%b,"offsetsAgeMs":%d,"differences":[%s],"partitions":[%s]}"""
+                {%s"mirror":"prod","topic":"%s","stoppedAtMs":%d,"drained":%b,"offsetsAgeMs":%d,"differences":[%s],"partitions":[%s]}"""
                 .formatted(
+                        cut,
                         topic,
                         STOPPED_AT_MS,
                         drain,
                         dead ? 83_000 : offsetsAgeMs(),
-                        dead ? '"' + StatusCode.OFFSETS_OUTDATED.of().text() + '"' : "",
+                        dead && kind != Kind.CONSISTENT_CUT ? '"' + difference.text() + '"' : "",
                         rows);
     }
 }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.Scenario.Kind;
 import io.kagami.cli.mirrors.report.Outage;
+import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -45,15 +46,25 @@ class ScreensTest {
     private static final Path KEPT = Path.of("src/test/resources/screens.md");
     private static final Pattern BLOCK = Pattern.compile("(?s)(<!-- screen: (\\S+) -->\\s*```text\n).*?```");
     private static final String ERASED = "\u001b[J";
+    private static final List<String> FAILING = List.of(
+            "check-dead-source", "check-consistent-cut", "check-no-cut", "result-refused-drain", "result-missed-cut");
 
     private final ShellRun shell = new ShellRun();
 
     static Stream<String> names() {
-        return Stream.concat(
-                Stream.of("healthy", "dead-source", "refused-drain")
-                        .flatMap(scenario -> Stream.of("describe", "check", "preview", "result", "receipt")
-                                .map(command -> command + "-" + scenario)),
-                Step.ALL.stream().map(Step::name));
+        return Stream.of(
+                        Stream.of("healthy", "dead-source", "refused-drain", "consistent-cut")
+                                .flatMap(scenario -> Stream.of("describe", "check", "preview", "result", "receipt")
+                                        .map(command -> command + "-" + scenario)),
+                        Stream.of(
+                                "preview-unused-cut",
+                                "result-missed-cut",
+                                "receipt-missed-cut",
+                                "describe-no-cut",
+                                "check-no-cut",
+                                "preview-no-cut"),
+                        Step.ALL.stream().map(Step::name))
+                .flatMap(names -> names);
     }
 
     private static Optional<Step> step(String name) {
@@ -112,7 +123,8 @@ class ScreensTest {
         Scenario scenario = new Scenario(kind, topics);
         scenario.respond(shell.cluster, drain);
         scenario.stop(shell.cluster, topic -> parts[0].equals("receipt"));
-        String stop = (drain ? "drain" : "failover") + " prod --topics all";
+        String stop =
+                (drain ? "drain" : "failover") + " prod --topics all" + (kind.isConsistent() ? " --consistent" : "");
         StringBuilder prompt = new StringBuilder();
         shell.keyboard = question -> {
             prompt.append(question.strip()).append('\n');
@@ -126,9 +138,7 @@ class ScreensTest {
                     default -> parts[0] + " prod";
                 });
         boolean declined = parts[0].equals("preview");
-        assertThat(code)
-                .as(shell::err)
-                .isEqualTo(declined || name.equals("check-dead-source") || name.equals("result-refused-drain") ? 1 : 0);
+        assertThat(code).as(shell::err).isEqualTo(declined || FAILING.contains(name) ? 1 : 0);
         return (declined ? "" : shell.err()) + visible(shell) + prompt;
     }
 
@@ -192,6 +202,60 @@ class ScreensTest {
                     .as("%s; regenerate with -Dkagami.docs.update=true", page)
                     .isEqualTo(current);
         }
+    }
+
+    @Test
+    void theDryRunOfAConsistentFailoverSuggestsAConsistentOne() {
+        new Scenario(Kind.CONSISTENT_CUT, 3).respond(shell.cluster, false);
+        assertThat(run(shell, "failover prod --topics all --consistent --dry-run"))
+                .isZero();
+        assertFits(shell.out());
+        assertThat(shell.out()).endsWith("kagami mirrors failover prod --topics all --consistent\n");
+    }
+
+    @Test
+    void aSelectionOfTopicsIsNotOfferedTheCut() {
+        new Scenario(Kind.CONSISTENT_CUT, 3).respond(shell.cluster, false);
+        assertThat(run(shell, "check prod --topics orders")).isOne();
+        assertThat(shell.out()).endsWith("kagami mirrors failover prod --topics orders\n");
+    }
+
+    private Map<?, ?> json(Kind kind, String command, int exitCode) {
+        new Scenario(kind, 3).respond(shell.cluster, false);
+        assertThat(shell.run(("mirrors " + command + " --json").split(" ")))
+                .as(shell::err)
+                .isEqualTo(exitCode);
+        Object parsed = JsonText.read(shell.out());
+        return (Map<?, ?>) (parsed instanceof List<?> list ? list.get(0) : parsed);
+    }
+
+    @Test
+    void theJsonHasTheCut() {
+        String failover = "failover prod --topics all --consistent";
+        Map<String, Object> status = Map.of("proven", true, "ageMs", 49_600L, "counted", true, "notes", List.of());
+        assertThat(json(Kind.CONSISTENT_CUT, "describe prod", 0).get("cut")).isEqualTo(status);
+        assertThat(json(Kind.CONSISTENT_CUT, "check prod", 1).get("cut")).isEqualTo(status);
+        assertThat(json(Kind.CONSISTENT_CUT, failover + " --dry-run", 0).get("cut"))
+                .isEqualTo(Map.of(
+                        "ageMs",
+                        49_600L,
+                        "counted",
+                        true,
+                        "commits",
+                        12L,
+                        "offsets",
+                        120L,
+                        "bytes",
+                        27_000L,
+                        "plainRecords",
+                        12L));
+        assertThat(json(Kind.CONSISTENT_CUT, failover, 0).get("cut"))
+                .isEqualTo(Map.of("ageMs", 66_400L, "counted", true));
+
+        Map<?, ?> missed = json(Kind.MISSED_CUT, failover, 1);
+        assertThat(missed.get("cut")).isNull();
+        assertThat(missed.get("cutMissed")).isEqualTo(true);
+        assertThat(missed.get("ok")).isEqualTo(false);
     }
 
     @Test

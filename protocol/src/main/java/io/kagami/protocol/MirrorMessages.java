@@ -3,6 +3,7 @@ package io.kagami.protocol;
 import io.kagami.protocol.Layout.Inline;
 import io.kagami.protocol.Layout.Nullable;
 import io.kagami.protocol.Layout.Tag;
+import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.MirrorHealth;
@@ -592,6 +593,7 @@ public final class MirrorMessages {
     /**
      * @param lagMs the largest of the checked partitions, or -1 if one is unknown
      * @param offsetsAgeMs since the group offsets were last synced; -1 if that is unknown, null if the mirror syncs none
+     * @param cut null if the mirror keeps none
      */
     public record CheckClusterMirrorResponse(
             short errorCode,
@@ -600,11 +602,23 @@ public final class MirrorMessages {
             int partitions,
             long lagMs,
             List<MirrorFinding> findings,
-            @Tag(0) Long offsetsAgeMs)
+            @Tag(0) Long offsetsAgeMs,
+            @Tag(1) CutStatus cut)
             implements ResponseBody {
+        public CheckClusterMirrorResponse(
+                short errorCode,
+                String errorMessage,
+                int topics,
+                int partitions,
+                long lagMs,
+                List<MirrorFinding> findings,
+                Long offsetsAgeMs) {
+            this(errorCode, errorMessage, topics, partitions, lagMs, findings, offsetsAgeMs, null);
+        }
+
         public CheckClusterMirrorResponse with(String otherMessage, List<MirrorFinding> otherFindings) {
             return new CheckClusterMirrorResponse(
-                    errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs);
+                    errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs, cut);
         }
     }
 

@@ -2,6 +2,7 @@ package io.kagami.broker.status;
 
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.StatusCode;
@@ -18,13 +19,16 @@ import java.util.stream.Collectors;
  * @param command shows the details
  */
 record LossSummary(String headline, String detail, Severity severity, String command) {
-    /** One summary for the mirrored topics and one for those that have failed over, if there are any. */
+    /** One summary each for the mirrored topics, their consistent cut and the topics that have failed over, if there are any. */
     static List<LossSummary> of(MirrorDescription mirror, List<TopicSummary> topics) {
         Map<Boolean, List<TopicSummary>> stopped =
                 topics.stream().collect(Collectors.partitioningBy(TopicSummary::hasFailedOver));
         List<LossSummary> summaries = new ArrayList<>();
         if (!stopped.get(false).isEmpty()) {
             summaries.add(beforeFailover(mirror, stopped.get(false)));
+            if (mirror.health().cut() != null) {
+                summaries.add(cut(mirror, mirror.health().cut()));
+            }
         }
         if (!stopped.get(true).isEmpty()) {
             summaries.add(afterFailover(mirror, stopped.get(true)));
@@ -53,6 +57,26 @@ record LossSummary(String headline, String detail, Severity severity, String com
                         + offsets,
                 loss.exact() ? (loss.records() == 0 ? Severity.OK : Severity.INACTIVE) : Severity.WARNING,
                 CommandText.of("kagami mirrors check {mirror}", mirror.mirror()));
+    }
+
+    private static LossSummary cut(MirrorDescription mirror, CutStatus cut) {
+        String command =
+                CommandText.of("kagami mirrors failover {mirror} --topics all --consistent --dry-run", mirror.mirror());
+        if (!cut.isProven()) {
+            return new LossSummary(
+                    "There is no consistent cut",
+                    "A failover could tear or repeat transactions.",
+                    Severity.WARNING,
+                    command);
+        }
+        return new LossSummary(
+                "The consistent cut is " + cut.age() + " old",
+                "A consistent failover goes back to it, and drops later transactions whole."
+                        + (cut.counted()
+                                ? " Note that " + StatusCode.CUT_COUNTED.of().cause() + "."
+                                : ""),
+                cut.notes().isEmpty() && mirror.health().isConnected() ? Severity.OK : Severity.WARNING,
+                command);
     }
 
     private static LossSummary afterFailover(MirrorDescription mirror, List<TopicSummary> topics) {

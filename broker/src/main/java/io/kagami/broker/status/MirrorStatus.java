@@ -198,6 +198,9 @@ record MirrorStatus(
             notes.add(health.source().text(context));
         }
         health.remarks(context).forEach(notes::add);
+        if (health.cut() != null) {
+            health.cut().remarks().forEach(remark -> notes.add(remark.text(context)));
+        }
         // Every sync fails without a source, which needs no further note.
         boolean unreachable = health.source().is(StatusCode.SOURCE_UNREACHABLE);
         for (MirrorSync sync : mirror.syncs()) {

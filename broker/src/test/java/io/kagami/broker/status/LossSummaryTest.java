@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.MirrorHealth.TopicLoss;
@@ -53,6 +54,25 @@ class LossSummaryTest {
         assertThat(status(Described.CONNECTED, topic, topic).losses())
                 .extracting(LossSummary::headline)
                 .containsExactly(headline);
+    }
+
+    private static MirrorStatus withCut(CutStatus cut) {
+        MirrorHealth health =
+                new MirrorHealth(Described.CONNECTED.source(), List.of(), List.of(), List.of(), null, cut);
+        return MirrorStatus.of(Described.mirror(health, List.of(), Described.topic("t", "MIRRORING:0")), null);
+    }
+
+    @Test
+    void aMissingCutNeedsAttention() {
+        MirrorStatus proven = withCut(new CutStatus(1_200, false, List.of()));
+        assertThat(proven.losses().get(1).headline()).contains("2 s");
+        assertThat(proven.verdict().severity()).isEqualTo(Severity.OK);
+
+        Notice forwarded = StatusCode.CUT_FORWARDED.of("t");
+        MirrorStatus missing = withCut(new CutStatus(-1, false, List.of(forwarded)));
+        assertThat(missing.losses().get(1).severity()).isEqualTo(Severity.WARNING);
+        assertThat(missing.verdict().severity()).isEqualTo(Severity.WARNING);
+        assertThat(missing.notes()).singleElement().asString().endsWith(forwarded.cause());
     }
 
     @Test

@@ -63,6 +63,7 @@ public final class Demo implements AutoCloseable {
      * @param command how the user called this program, for the commands to try next
      * @param nodes of the destination
      * @param roundTrip whether the topics then move to Kagami and back
+     * @param disaster whether a bank and a consistent failover replace the sample data and the comparison
      * @param stays whether both stay up after the check, so that there is something to try
      */
     public record Plan(
@@ -74,6 +75,7 @@ public final class Demo implements AutoCloseable {
             String command,
             int nodes,
             boolean roundTrip,
+            boolean disaster,
             boolean stays) {}
 
     private final Plan plan;
@@ -96,6 +98,10 @@ public final class Demo implements AutoCloseable {
         steps.print(screen.bold("Kagami") + " mirrors a Kafka cluster: same topics, same offsets, same bytes.");
         steps.print("");
         try {
+            if (plan.disaster()) {
+                disaster();
+                return true;
+            }
             String source = plan.source();
             if (source == null) {
                 source = startSource();
@@ -196,7 +202,7 @@ public final class Demo implements AutoCloseable {
         steps.begin("Mirroring " + Numbers.of(topics.size(), "topic"));
         try (Wire wire = connect(kagami.bootstrap())) {
             MirrorRun run = new MirrorRun(wire, MIRROR, screen, steps);
-            run.start(source, plan.security());
+            run.start(source, plan.security(), Map.of());
             int partitions = partitions(source, topics);
             try {
                 run.untilCaughtUp(topics.size(), partitions, () -> true);
@@ -322,6 +328,24 @@ public final class Demo implements AutoCloseable {
         failedOver = true;
         steps.print("");
         steps.print("The consumer group skipped no record and read none twice. Total time: " + steps.elapsed() + ".");
+    }
+
+    private void disaster() {
+        String source = startSource();
+        startKagami();
+        try (Wire from = connect(source);
+                Wire to = connect(kagami.bootstrap())) {
+            new Disaster(kafka, from, to, MIRROR, screen, steps).run(plan.security(), kagami.bootstrap());
+        } catch (Refused | DemoFailed e) {
+            throw new DemoFailed(e.getMessage() + "\n" + kagami.logTails(), e);
+        }
+        failedOver = true;
+        steps.print("");
+        steps.print("The books balance: each transfer that reached Kagami is booked exactly once.");
+        steps.print("Transfers that the source had not sent yet are lost whole. Total time: " + steps.elapsed() + ".");
+        if (plan.stays()) {
+            whatNext(source);
+        }
     }
 
     private void whatNext(String source) {

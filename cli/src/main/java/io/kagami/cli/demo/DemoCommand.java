@@ -32,6 +32,7 @@ import picocli.CommandLine.Spec;
             "  kagami demo --once",
             "  kagami demo --nodes 3",
             "  kagami demo --round-trip",
+            "  kagami demo --disaster",
             "  kagami demo --source kafka1:9093 --command-config client.properties"
         })
 public final class DemoCommand implements Callable<Integer> {
@@ -62,6 +63,12 @@ public final class DemoCommand implements Callable<Integer> {
                     "After the comparison, drain to Kagami, produce there, and return to Kafka at identical offsets. No node is killed. Cannot be used with --source.")
     private boolean roundTrip;
 
+    @Option(
+            names = "--disaster",
+            description =
+                    "Instead of the comparison, kill the source under an exactly-once bank, fail over consistently and audit its books. Needs a JDK. Cannot be used with --source or --round-trip.")
+    private boolean disaster;
+
     @Option(names = "--once", description = "Exit after the comparison, with code 0 if all partitions are identical.")
     private boolean once;
 
@@ -89,6 +96,9 @@ public final class DemoCommand implements Callable<Integer> {
             throw new ParameterException(spec.commandLine(), "--nodes must be 1 or 3, not " + nodes);
         }
         checkSource();
+        if (disaster) {
+            checkDisaster();
+        }
         String home = System.getProperty("kagami.home");
         if (home == null) {
             throw new DemoFailed("Cannot locate the Kagami distribution. Start the demo with bin/kagami demo.");
@@ -99,7 +109,17 @@ public final class DemoCommand implements Callable<Integer> {
         Path data = directory();
         String command = System.getProperty("kagami.command", "kagami");
         Demo demo = new Demo(
-                new Demo.Plan(source, commandConfig, security, data, Path.of(home), command, nodes, roundTrip, !once),
+                new Demo.Plan(
+                        source,
+                        commandConfig,
+                        security,
+                        data,
+                        Path.of(home),
+                        command,
+                        nodes,
+                        roundTrip,
+                        disaster,
+                        !once),
                 screen);
         Ending ending = new Ending(demo, data);
         Runtime.getRuntime().addShutdownHook(new Thread(ending::onSignal, "end-demo"));
@@ -121,7 +141,9 @@ public final class DemoCommand implements Callable<Integer> {
     }
 
     private void stay(Demo demo) {
-        String state = demo.failedOver() ? "Two Kagami nodes keep running." : "Mirroring continues.";
+        String state = disaster
+                ? "Kagami keeps running."
+                : demo.failedOver() ? "Two Kagami nodes keep running." : "Mirroring continues.";
         screen.out().println(state + " Press Ctrl-C to stop the demo.");
         screen.out().flush();
         CountDownLatch never = new CountDownLatch(1);
@@ -134,6 +156,15 @@ public final class DemoCommand implements Callable<Integer> {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
+    }
+
+    private void checkDisaster() {
+        if (source != null || roundTrip) {
+            throw new ParameterException(
+                    spec.commandLine(),
+                    "--disaster kills its own source, so it cannot be used with --source or --round-trip");
+        }
+        Disaster.requireCompiler();
     }
 
     private void checkSource() {

@@ -43,8 +43,9 @@ final class MirrorRun {
         this.progress = new MirrorProgress(screen.unicode());
     }
 
-    void start(String source, SourceSecurity security) {
+    void start(String source, SourceSecurity security, Map<String, String> others) {
         Map<String, String> config = new HashMap<>(security.mirrorConfig());
+        config.putAll(others);
         config.put("bootstrap.servers", source);
         config.put("topics.include", ".*");
         MirrorResponse created = wire.mirrors(

@@ -35,18 +35,41 @@ record VisibleRecords(long count, long endOffset, String digest) {
         Map<TopicPartition, Long> ends = new Offsets(cluster).ends(metadata);
         Map<TopicPartition, VisibleRecords> visible = new HashMap<>();
         from.forEach((partition, offset) -> {
-            if (!ends.containsKey(partition)) {
-                throw new DemoFailed("Cannot find the end offset of " + partition + " at " + cluster.address());
-            }
+            long end = end(cluster, ends, partition);
             int leader = metadata.topics().get(partition.topic()).partitions().stream()
                     .filter(each -> each.partition() == partition.partition())
                     .findAny()
                     .orElseThrow()
                     .leader();
             RawLog log = new RawLog(cluster, leader, partition.topic(), partition.partition(), offset);
-            visible.put(partition, of(log::next, offset, ends.get(partition)));
+            visible.put(partition, of(log::next, offset, end));
         });
         return visible;
+    }
+
+    /** The visible values of a topic whose logs start at offset 0, as text. */
+    static List<String> values(Wire cluster, String topic) {
+        ClusterMetadata metadata = cluster.metadata(List.of(topic));
+        Map<TopicPartition, Long> ends = new Offsets(cluster).ends(metadata);
+        List<String> values = new ArrayList<>();
+        metadata.topics().get(topic).partitions().forEach(each -> {
+            RawLog log = new RawLog(cluster, each.leader(), topic, each.partition(), 0);
+            long end = end(cluster, ends, new TopicPartition(topic, each.partition()));
+            committed(log::next, 0, end)
+                    .forEach(batch -> batch.forEach(
+                            INFLATED_BYTES_MAX,
+                            record -> values.add(StandardCharsets.UTF_8
+                                    .decode(record.value())
+                                    .toString())));
+        });
+        return values;
+    }
+
+    private static long end(Wire cluster, Map<TopicPartition, Long> ends, TopicPartition partition) {
+        if (!ends.containsKey(partition)) {
+            throw new DemoFailed("Cannot find the end offset of " + partition + " at " + cluster.address());
+        }
+        return ends.get(partition);
     }
 
     /** @param log returns one batch after the other, and null at the end */

@@ -3,6 +3,8 @@ package io.kagami.cli.ledger;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Table;
 import io.kagami.cli.wire.Ledger;
+import io.kagami.protocol.status.LossText;
+import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -111,8 +113,21 @@ public final class LedgerRows {
         return table;
     }
 
-    /** Empty if the mirror synced no groups, or an earlier release wrote the receipt. */
+    /** @param cut the key of that name in a receipt */
+    static String cut(Map<?, ?> cut) {
+        return StatusCode.CUT_REACHED
+                        .of(LossText.durationRoundedUp((Long) cut.get("ageMs")))
+                        .text()
+                + (Boolean.TRUE.equals(cut.get("counted"))
+                        ? "; " + StatusCode.CUT_COUNTED.of().text()
+                        : "");
+    }
+
+    /** The age of the consistent cut, or else of the group offsets. Empty if the mirror synced no groups, or an earlier release wrote the receipt. */
     public static Optional<String> offsetsAge(Map<String, Object> receipt) {
+        if (receipt.get("cut") instanceof Map<?, ?> cut) {
+            return Optional.of(text(receipt.get("topic")) + ": " + cut(cut));
+        }
         return Optional.ofNullable((Long) receipt.get("offsetsAgeMs"))
                 .map(ageMs -> text(receipt.get("topic"))
                         + (ageMs < 0

@@ -1,6 +1,7 @@
 package io.kagami.cli.ledger;
 
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.LossTable;
 import io.kagami.cli.view.Numbers;
@@ -25,6 +26,10 @@ public final class ReceiptSummary {
     private final List<Note> notes = new ArrayList<>();
     private final LongSummaryStatistics times = new LongSummaryStatistics();
     private final List<Long> agesMs = new ArrayList<>();
+    /** The key {@code cut} of the receipts that have it, by topic. */
+    private final Map<String, Map<?, ?>> cuts = new LinkedHashMap<>();
+
+    private boolean cutMissed;
 
     /** @param receipts by topic; not empty */
     public ReceiptSummary(Map<String, Map<String, Object>> receipts) {
@@ -40,7 +45,10 @@ public final class ReceiptSummary {
                     .distinct()
                     .forEach(remark -> notes.add(new Note("remark", topic, remark)));
             times.accept(number(receipt, "stoppedAtMs"));
-            if (receipt.get("offsetsAgeMs") instanceof Long ageMs) {
+            cutMissed |= Boolean.TRUE.equals(receipt.get("cutMissed"));
+            if (receipt.get("cut") instanceof Map<?, ?> cut) {
+                cuts.put(topic, cut);
+            } else if (receipt.get("offsetsAgeMs") instanceof Long ageMs) {
                 agesMs.add(ageMs);
             }
             if (receipt.get("differences") instanceof List<?> differences) {
@@ -60,7 +68,10 @@ public final class ReceiptSummary {
     Answer answer(Screen screen) {
         Answer answer = new Answer(screen)
                 .verdict(Numbers.of(losses.size(), "topic") + " failed over " + (isDrained() ? "in a drain " : "")
-                        + when() + ".");
+                        + (cuts.size() == losses.size() ? "consistently " : "") + when() + ".");
+        if (cutMissed) {
+            answer.verdict(CutFacts.MISSED);
+        }
         LossFacts.addLoss(answer, losses);
         addDetails(answer);
         return answer;
@@ -68,6 +79,16 @@ public final class ReceiptSummary {
 
     /** Adds all but the loss. */
     public void addDetails(Answer answer) {
+        if (!cuts.isEmpty()) {
+            CutFacts.addReached(
+                    answer,
+                    cuts.values().stream()
+                            .mapToLong(cut -> number(cut, "ageMs"))
+                            .max()
+                            .orElseThrow(),
+                    cuts.values().stream().anyMatch(cut -> Boolean.TRUE.equals(cut.get("counted"))),
+                    cuts.size() == losses.size() ? "" : " only by " + TopicNotes.names(List.copyOf(cuts.keySet())));
+        }
         if (isDrained() && !agesMs.isEmpty()) {
             answer.fact("Group offsets", "synced by the drain");
         } else {
@@ -99,6 +120,7 @@ public final class ReceiptSummary {
                             : "Group offsets were up to " + Numbers.seconds(ages.getMax()) + " old.");
         }
         TopicNotes byText = new TopicNotes();
+        cuts.forEach((topic, cut) -> byText.add(topic, LedgerRows.cut(cut)));
         notes.forEach(note -> byText.add(note.topic(), note.text()));
         byText.lines("  ").forEach(note -> lines.addAll(screen.fit(note)));
         return lines;

@@ -28,6 +28,7 @@ public final class NoticeJson {
         if (health != null) {
             mirror.put("sourceState", of(health.source()));
             mirror.put("notes", of(health.notes()));
+            CutFacts.putStatus(mirror, health.cut());
         }
     }
 }

@@ -85,6 +85,24 @@ class DemoIT {
                         "Exported payments");
     }
 
+    @Test
+    @FullTier
+    void theBooksBalanceAfterTheSourceIsKilledUnderABank() {
+        Cli.Result result = Cli.run(
+                Checkout.distribution().resolve("bin/kagami").toString(),
+                List.of("demo", "--once", "--disaster"),
+                Map.of(),
+                2 * TIMEOUT_SECONDS);
+        Announce.say(result.out());
+        assertThat(result.exitCode()).as("%s", result).isZero();
+        List<String> totals = result.out()
+                .lines()
+                .filter(line -> line.matches(" +(transfers|debits|credits) +[\\d,]+ +\\S+"))
+                .map(line -> line.replaceAll("[a-z ]+", " "))
+                .toList();
+        assertThat(totals).as(result.out()).hasSize(3).containsOnly(totals.get(0));
+    }
+
     private static void assertIdentical(Cli.Result result) {
         assertThat(result.exitCode()).as("%s", result).isZero();
         List<String> table = result.out()

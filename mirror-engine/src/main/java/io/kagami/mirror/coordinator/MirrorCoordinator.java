@@ -7,6 +7,7 @@ import io.kagami.mirror.coordinator.forward.ForwardCommand;
 import io.kagami.mirror.coordinator.forward.ForwardReport;
 import io.kagami.mirror.coordinator.forward.ForwardReports;
 import io.kagami.mirror.coordinator.forward.Switchovers;
+import io.kagami.mirror.coordinator.inspect.CutWatch;
 import io.kagami.mirror.coordinator.inspect.Descriptions;
 import io.kagami.mirror.coordinator.inspect.ReadinessCheck;
 import io.kagami.mirror.coordinator.inspect.SourceInspection;
@@ -81,6 +82,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final Discovery discovery;
     private final Receipts receipts;
     private final ConsistentCuts cuts;
+    private final CutWatch cutWatch;
     private final LagMemory lags;
     private final LagCheckpoints checkpoints;
     private final DrainWatch drainWatch;
@@ -105,6 +107,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.lags = new LagMemory(mirror);
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
+        this.cutWatch = new CutWatch(mirror, cuts);
         this.receipts = new Receipts(mirror, source, leaders, syncs, lags, cuts, this::onReceipt);
         this.drainWatch = new DrainWatch(mirror, source, receipts);
 
@@ -127,6 +130,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         Defects.review(mirror, leaders);
         syncs.begin();
         cuts.configured();
+        cutWatch.configured();
         operations.resume();
         onMetadata();
     }
@@ -147,6 +151,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         syncs.configured();
         discovery.configured();
         cuts.configured();
+        cutWatch.configured();
     }
 
     @Override
@@ -389,6 +394,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         operations.close();
         receipts.close();
         cuts.close();
+        cutWatch.close();
         syncs.close();
     }
 }

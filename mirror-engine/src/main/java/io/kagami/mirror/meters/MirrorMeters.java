@@ -28,6 +28,8 @@ public final class MirrorMeters {
     private static final List<String> SYNCS = List.of(GROUPS, CONFIGS, ACLS);
     static final int TOPIC_TAGS_MAX = 500;
     private static final int ERROR_TAGS_MAX = 100;
+    /** A stored cut can be older than the process, so its time can be negative. */
+    private static final long NO_CUT = Long.MIN_VALUE;
 
     private final MeterRegistry registry;
     private final Tags tags;
@@ -50,6 +52,8 @@ public final class MirrorMeters {
     private final AtomicLong groupsActive = new AtomicLong();
     private final AtomicLong configsHeld = new AtomicLong();
     private final AtomicLong writtenAfterDrain = new AtomicLong();
+    private final AtomicLong cutAtMs = new AtomicLong(NO_CUT);
+    private final AtomicLong cutMissing = new AtomicLong();
 
     private record TopicCounters(Counter bytes, Counter records, Counter batches) {}
 
@@ -71,6 +75,12 @@ public final class MirrorMeters {
                 .tags(tags)
                 .register(registry));
         meters.add(Gauge.builder("kagami.mirror.source.records.after.drain", writtenAfterDrain, AtomicLong::get)
+                .tags(tags)
+                .register(registry));
+        meters.add(Gauge.builder("kagami.mirror.cut.age.seconds", cutAtMs, at -> secondsSinceCut(at.get()))
+                .tags(tags)
+                .register(registry));
+        meters.add(Gauge.builder("kagami.mirror.cut.missing", cutMissing, AtomicLong::get)
                 .tags(tags)
                 .register(registry));
         for (Phase phase : Phase.values()) {
@@ -192,6 +202,19 @@ public final class MirrorMeters {
         writtenAfterDrain.set(records);
     }
 
+    /**
+     * @param ageMs -1 without a proven cut
+     * @param missing whether the mirror should have one, and has none
+     */
+    public void cut(long ageMs, boolean missing) {
+        cutAtMs.set(ageMs < 0 ? NO_CUT : executor.elapsedMs() - ageMs);
+        cutMissing.set(missing ? 1 : 0);
+    }
+
+    private double secondsSinceCut(long atMs) {
+        return atMs == NO_CUT ? Double.NaN : (executor.elapsedMs() - atMs) / 1000.0;
+    }
+
     public void configsHeld(int changes) {
         configsHeld.set(changes);
     }
@@ -208,6 +231,7 @@ public final class MirrorMeters {
         syncedAtMs.get(ACLS).set(-1);
         groups(0, 0);
         writtenAfterDrain(0);
+        cut(-1, false);
     }
 
     public void close() {

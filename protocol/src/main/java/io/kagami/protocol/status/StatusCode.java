@@ -58,15 +58,18 @@ public enum StatusCode {
     CUT_RECOMMENDED(
             "these topics have transactional producers, whose work a failover can tear or repeat: {names}",
             Remedy.KEEP_CUT),
-    CUT_PRODUCERS_UNKNOWN("it is not known whether transactions are written to the topics: {reason}"),
-    CUT_ABSENT("a failover could tear or repeat transactions, because it has no consistent cut<: {reason}>"),
+    CUT_PRODUCERS_UNKNOWN("it is not known whether all topics are free of transactions: {reason}"),
+    CUT_ABSENT(
+            "exactly-once results are not guaranteed through a failover, because no consistent cut is proven<: {reason}>"),
     CUT_OLD("the consistent cut is {age} old, so a failover to it would drop more than the accepted lag<: {reason}>"),
     CUT_AVAILABLE(
             "the mirror has a consistent cut, which is {age} old; without --consistent, transactions can be torn or repeated"),
-    CUT_FORECAST("the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped;"
-            + " {offsets} offsets ({bytes} bytes) with {plainRecords} plain records would be truncated"),
+    CUT_FORECAST(
+            "the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped;"
+                    + " {offsets} offsets ({bytes} bytes) with {plainRecords} plain records would be truncated< (salvage={salvage})>"),
     CUT_COUNTED(
             "for transaction version 1, the cut assumes that the source wrote no late duplicate marker and had no stale leader"),
+    CUT_REACHED("the failover has reached the consistent cut, which was {age} old"),
     CUT_MISSED("the failover did not reach the consistent cut, so transactions can be torn or repeated<: {reason}>"),
     CUT_GROUPS_UNSET("these groups had no offset at the cut, so their auto.offset.reset applies: {groups}"),
 

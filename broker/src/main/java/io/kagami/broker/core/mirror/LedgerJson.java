@@ -124,6 +124,9 @@ public final class LedgerJson {
                             "counted",
                             receipt.cut().counted())));
         }
+        if (receipt.cutMissed()) {
+            map.put("cutMissed", true);
+        }
         map.put(
                 "partitions",
                 receipt.partitions().stream().map(LedgerJson::partition).toList());
@@ -252,7 +255,8 @@ public final class LedgerJson {
                         in.has("handover") && in.flag("handover"),
                         in.has("cut")
                                 ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
-                                : null));
+                                : null,
+                        in.has("cutMissed") && in.flag("cutMissed")));
     }
 
     private static PartitionReceipt readPartition(Fields in) {

@@ -25,6 +25,22 @@ class LedgerJsonTest {
     }
 
     @Test
+    void aReceiptKeepsWhetherItsCutWasReached() {
+        String ordinary = LedgerJson.write(
+                new Receipt("m", "t", Uuid.randomUuid(), 7, "s", 5, false, false, List.of(), List.of(), List.of(), 0));
+        assertThat(ordinary).doesNotContain("\"cut");
+
+        Receipt reached = LedgerJson.readReceipt("{\"cut\":{\"ageMs\":9,\"counted\":true}," + ordinary.substring(1));
+        Receipt missed = LedgerJson.readReceipt("{\"cutMissed\":true," + ordinary.substring(1));
+        assertThat(reached.cut()).isEqualTo(new Receipt.Cut(9, true));
+        assertThat(missed.cutMissed()).isTrue();
+        for (Receipt receipt : List.of(reached, missed)) {
+            assertThat(LedgerJson.readReceipt(LedgerJson.write(receipt.withoutGroups())))
+                    .isEqualTo(receipt);
+        }
+    }
+
+    @Test
     void aReceiptNamesWhatWasLeftOutOnlyIfThereIsAny() {
         PartitionReceipt whole =
                 new PartitionReceipt(0, 3, 10, 11, 12, 13, 14, 3, 300, 15, false, List.of(), null, LeftOut.NONE);

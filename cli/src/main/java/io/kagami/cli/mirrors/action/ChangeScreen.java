@@ -2,6 +2,7 @@ package io.kagami.cli.mirrors.action;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.PlanLines;
@@ -48,7 +49,12 @@ public record ChangeScreen(MirrorResponse response) {
     }
 
     public int exitCode() {
-        return refused().isEmpty() ? Shell.DONE : Shell.FAILED;
+        return refused().isEmpty() && !hasMissedCut() ? Shell.DONE : Shell.FAILED;
+    }
+
+    /** Whether a consistent failover has made its topics writable without reaching the cut. */
+    public boolean hasMissedCut() {
+        return CutFacts.has(response.notices(), StatusCode.CUT_MISSED);
     }
 
     Answer forecast(Screen screen, Change change) {

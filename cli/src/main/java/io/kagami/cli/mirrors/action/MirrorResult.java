@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.action;
 
 import io.kagami.cli.Shell;
+import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LossTable;
 import io.kagami.cli.view.NoticeJson;
@@ -63,7 +64,7 @@ public record MirrorResult(
             throw refusal(response);
         }
         List<TopicResult> done = succeeded(response);
-        boolean ok = done.size() == response.topics().size();
+        boolean ok = new ChangeScreen(response).exitCode() == Shell.DONE;
         if (json) {
             screen.out().println(Json.write(resultJson(response, ok)));
         }
@@ -244,6 +245,12 @@ public record MirrorResult(
         }
         map.put("error", response.errorCode() == 0 ? null : Wire.errorName(response.errorCode()));
         map.put("errorMessage", response.errorMessage());
+        CutFacts.putResult(
+                map,
+                Stream.concat(
+                                response.notices().stream(),
+                                response.topics().stream().flatMap(topic -> topic.causes().stream()))
+                        .toList());
         map.put("topics", results);
         map.put("warnings", response.warnings());
         if (!response.notices().isEmpty()) {

@@ -84,6 +84,7 @@ public abstract class PreviewedAction extends TopicsAction {
                         "--timeout",
                         "--off",
                         "--force",
+                        "--consistent",
                         "--recreate",
                         "--accept-config",
                         "--truncate-local",
@@ -164,7 +165,7 @@ public abstract class PreviewedAction extends TopicsAction {
     }
 
     /** Whether there is nothing to confirm. On a damaged cluster, a failover may succeed although its dry run has failed. */
-    private boolean isFutile(MirrorResponse preview) {
+    protected boolean isFutile(MirrorResponse preview) {
         return failsOver()
                 ? preview.errorCode() == MirrorError.UNKNOWN_CLUSTER_MIRROR.code()
                 : preview.topics().stream().allMatch(topic -> topic.errorCode() != 0);

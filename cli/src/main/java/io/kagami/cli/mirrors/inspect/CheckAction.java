@@ -6,6 +6,7 @@ import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.report.MirrorRows;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.MirrorSummary;
@@ -85,9 +86,14 @@ public final class CheckAction extends MirrorAction {
         Answer answer = check.answer(screen, mirror, maxLag(), described);
         String topics = (selection.topics().isEmpty() ? " --topics all" : "") + given("--topics", "--exclude");
         if (check.isOutage()) {
+            // The cut covers all topics or none.
+            boolean consistent = checked.cut() != null && checked.cut().isProven() && topics.equals(" --topics all");
             return answer.next(
                     "If the source is lost",
-                    suggest("failover", name, topics + (check.hasProblems() ? " --dry-run" : "")));
+                    suggest(
+                            "failover",
+                            name,
+                            topics + (consistent ? " --consistent" : "") + (check.hasProblems() ? " --dry-run" : "")));
         }
         return check.hasProblems()
                 ? answer.next(suggest("describe", name, given("--topics", "--exclude")))
@@ -123,6 +129,7 @@ public final class CheckAction extends MirrorAction {
             map.put("lagMs", Json.known(checked.lagMs()));
             map.put("maxLagMs", maxLagMs);
             map.put("offsetsAgeMs", checked.offsetsAgeMs() == null ? null : Json.known(checked.offsetsAgeMs()));
+            CutFacts.putStatus(map, checked.cut());
             map.put("findings", FindingLines.json(checked.findings()));
             lines.add(Json.write(map));
         } else {
@@ -136,6 +143,9 @@ public final class CheckAction extends MirrorAction {
                                 ? "The age of the group offsets is unknown."
                                 : "Group offsets are up to " + Numbers.seconds(checked.offsetsAgeMs())
                                         + " old; consumers would repeat the work since.");
+            }
+            if (checked.cut() != null && checked.cut().isProven()) {
+                lines.add("The consistent cut is " + checked.cut().age() + " old.");
             }
             lines.addAll(FindingLines.section("Reasons", checked.findings(), Severity.ERROR, context()));
             lines.addAll(FindingLines.section("Warnings", checked.findings(), Severity.WARNING, context()));

@@ -2,6 +2,7 @@ package io.kagami.cli.mirrors.inspect;
 
 import io.kagami.cli.mirrors.report.Outage;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -79,6 +80,7 @@ final class CheckScreen {
                     LossFacts.records(loss) + (hasProblems() ? "; the problems below may add to that" : ""));
         }
         LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()));
+        CutFacts.addStatus(answer, checked.cut());
         source.ifPresent(state ->
                 answer.fact("Source", Outage.cause(state, screen.context().get())));
         return withFindings(answer);

@@ -120,6 +120,8 @@ public final class DescribeAction extends MirrorAction {
                 answer.next(suggest("describe", List.of(name), topics + " --failed"));
             } else if (described.hasFailedOver()) {
                 answer.next(suggest("receipt", List.of(name), topics));
+            } else if (described.offersCut() && topics.isEmpty()) {
+                answer.next("If the source is lost", suggest("failover", List.of(name), " --topics all --consistent"));
             } else if (described.isMirroring()) {
                 answer.next(suggest("check", List.of(name), topics));
             }

@@ -285,6 +285,12 @@ public final class MirrorRows {
         oldEnds(mirror).ifPresent(remarks::add);
         remarks.addAll(leftOut(mirror));
         remarks.addAll(drains(mirror));
+        Optional.ofNullable(mirror.health()).map(MirrorHealth::cut).ifPresent(cut -> {
+            if (cut.isProven()) {
+                remarks.add("the consistent cut is " + cut.age() + " old");
+            }
+            cut.remarks().forEach(remark -> remarks.add(remark.text(context)));
+        });
         remarks.addAll(new PushRows(List.of(mirror)).remarks(context));
         for (MirrorSync sync : mirror.syncs()) {
             if (sync.name().equals(MirrorSync.HUNG_DISKS)) {

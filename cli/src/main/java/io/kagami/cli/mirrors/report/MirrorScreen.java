@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.report;
 
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.MirrorSummary;
@@ -49,12 +50,18 @@ public final class MirrorScreen {
         return topics.stream().anyMatch(topic -> topic.role() != TopicSummary.Role.PUSHED && !topic.hasFailedOver());
     }
 
+    /** Whether the source is gone, and a consistent failover is possible. */
+    public boolean offersCut() {
+        return outage && health.cut() != null && health.cut().isProven() && !Outage.lacksQuorum(health.notes());
+    }
+
     /** @param ledgerCommand lists the mirror's entries of the loss ledger */
     public Answer answer(Screen screen, String ledgerCommand) {
         Answer answer = summary.answer(screen, !outage);
         if (isMirroring()) {
             answer.fact("Records at risk", LossFacts.records(Outage.loss(mirror, !health.isConnected())));
             LossFacts.addOffsets(answer, Stream.ofNullable(health.offsetsAgeMs()));
+            CutFacts.addStatus(answer, health.cut());
         }
         Map<String, FailoverLoss> lost = new LinkedHashMap<>();
         topics.stream()
@@ -112,6 +119,9 @@ public final class MirrorScreen {
         Stream.concat(health.notes().stream(), health.held().stream())
                 .filter(this::hasOwnCause)
                 .forEach(notice -> findings.add(null, notice));
+        if (health.cut() != null && isMirroring()) {
+            health.cut().remarks().forEach(notice -> findings.add(null, notice));
+        }
         if (!outage) {
             MirrorRows.oldEnds(mirror).ifPresent(text -> findings.add("lag", null, text));
         }

@@ -23,6 +23,7 @@ public final class Outage {
             StatusCode.BROKER_NOT_RESPONDING,
             StatusCode.STALL_SOURCE_UNREACHABLE,
             StatusCode.LAG_UNKNOWN,
+            StatusCode.CUT_OLD,
             StatusCode.SYNC_FAILED,
             StatusCode.OFFSETS_OUTDATED,
             StatusCode.SOURCE_GROUPS_UNKNOWN,

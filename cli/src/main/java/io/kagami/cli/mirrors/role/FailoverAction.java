@@ -50,7 +50,17 @@ public final class FailoverAction extends StopAction {
     }
 
     @Override
+    protected String question() {
+        return consistent ? "Truncate to the cut and fail over" : super.question();
+    }
+
+    @Override
     protected Optional<String> consequence() {
+        if (consistent) {
+            return Optional.of(
+                    "Mirroring stops, the logs are truncated to the consistent cut, and the topics become writable. "
+                            + "Records beyond the cut, also plain ones, and records that are not mirrored yet will be missing on the destination.");
+        }
         return Optional.of(
                 "Mirroring stops and the topics become writable. Records that are not mirrored yet will be missing on the destination. "
                         + "If a topic is forwarded, its producers on Kagami keep running, and their records no longer reach the source.");

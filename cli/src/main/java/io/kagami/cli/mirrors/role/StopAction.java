@@ -10,6 +10,7 @@ import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
 import java.util.List;
+import java.util.Optional;
 
 /** What a failover and a drain share: their screens lead with the topics that become writable, and the loss. */
 abstract class StopAction extends OperationAction {
@@ -23,7 +24,21 @@ abstract class StopAction extends OperationAction {
     @Override
     protected Answer forecast(MirrorResponse response) {
         StopPreview preview = new StopPreview(response, drain);
-        return preview.hasFigures() || preview.lacksQuorum() ? preview.answer(screen) : super.forecast(response);
+        return preview.hasFigures() || preview.lacksQuorum()
+                ? preview.answer(screen)
+                : refusedCut(response).orElseGet(() -> super.forecast(response));
+    }
+
+    private Optional<Answer> refusedCut(MirrorResponse response) {
+        return CutRefusal.of(response).map(refusal -> refusal.answer(screen)
+                .next(
+                        "Without the cut",
+                        suggest("failover", List.of(mirror), given("--topics", "--exclude", "--force"))));
+    }
+
+    @Override
+    protected boolean isFutile(MirrorResponse preview) {
+        return super.isFutile(preview) || CutRefusal.of(preview).isPresent();
     }
 
     @Override
@@ -43,6 +58,10 @@ abstract class StopAction extends OperationAction {
 
     @Override
     protected Answer outcome(MirrorResponse response) {
+        return refusedCut(response).orElseGet(() -> stopped(response));
+    }
+
+    private Answer stopped(MirrorResponse response) {
         ChangeScreen change = new ChangeScreen(response);
         StopResult result = new StopResult(change, spec.name());
         if (!result.hasFigures()) {

@@ -3,6 +3,7 @@ package io.kagami.cli.mirrors.role;
 import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.mirrors.report.Outage;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.Numbers;
@@ -26,6 +27,8 @@ final class StopPreview {
     private final boolean drain;
     private final Optional<Notice> outage;
     private final Map<String, StopForecast> forecasts = new LinkedHashMap<>();
+    /** One for each topic of a consistent failover; otherwise empty. */
+    private final List<Notice> cuts;
 
     StopPreview(MirrorResponse response, boolean drain) {
         this.change = new ChangeScreen(response);
@@ -33,6 +36,10 @@ final class StopPreview {
         this.outage = response.notices().stream()
                 .filter(notice -> notice.is(StatusCode.STOP_WITHOUT_SOURCE))
                 .findAny();
+        this.cuts = change.accepted().stream()
+                .flatMap(topic -> topic.causes().stream())
+                .filter(cause -> cause.is(StatusCode.CUT_FORECAST))
+                .toList();
         change.accepted().forEach(topic -> topic.causes()
                 .forEach(cause -> StopForecast.of(cause).ifPresent(each -> forecasts.put(topic.topic(), each))));
     }
@@ -71,7 +78,9 @@ final class StopPreview {
                 .map(notice -> notice.values().get("source"))
                 .ifPresent(state -> answer.fact("Source", Printable.text(state)));
         change.addRefusals(answer.findings());
-        change.addWarnings(answer.findings(), notice -> !notice.is(StatusCode.STOP_WITHOUT_SOURCE));
+        change.addWarnings(
+                answer.findings(),
+                notice -> !notice.is(StatusCode.STOP_WITHOUT_SOURCE) && !notice.is(StatusCode.CUT_COUNTED));
         change.accepted().forEach(topic -> addFindings(answer.findings(), topic));
         return answer;
     }
@@ -82,7 +91,7 @@ final class StopPreview {
         }
         String scope = change.refused().isEmpty() ? "" : " for " + Numbers.of(forecasts.size(), "topic");
         if (!drain) {
-            return "A failover is possible" + scope
+            return (cuts.isEmpty() ? "A" : "A consistent") + " failover is possible" + scope
                     + (isOutage() ? "." : ". The source responds, so consider a drain instead.");
         }
         if (isOutage()) {
@@ -114,6 +123,9 @@ final class StopPreview {
                     "Records lost",
                     "none; the drain waits for lag 0 (now " + Numbers.count(lag.exact() ? lag.records() : -1) + ")");
             answer.fact("Afterwards", "writes to the source are no longer mirrored");
+        } else if (!cuts.isEmpty()) {
+            LossFacts.addLoss(answer, losses);
+            CutFacts.addForecast(answer, cuts, CutFacts.has(change.response().notices(), StatusCode.CUT_COUNTED));
         } else {
             LossFacts.addLoss(answer, losses);
             LossFacts.addOffsets(
@@ -138,6 +150,7 @@ final class StopPreview {
         }
         topic.causes().stream()
                 .filter(cause -> !cause.is(StatusCode.STOP_FORECAST) && !cause.is(StatusCode.FORWARD_ENDS))
+                .filter(cause -> !cause.is(StatusCode.CUT_FORECAST))
                 .filter(cause -> !isOutage() || !Outage.explains(cause))
                 .forEach(cause -> Outage.addFinding(findings, topic.topic(), cause, isOutage()));
         forecast.findings().forEach((kind, text) -> findings.add(kind, topic.topic(), text));

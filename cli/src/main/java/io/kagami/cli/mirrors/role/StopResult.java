@@ -3,6 +3,7 @@ package io.kagami.cli.mirrors.role;
 import io.kagami.cli.ledger.ReceiptSummary;
 import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
@@ -15,6 +16,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * The screen for the result of a failover or a drain.
@@ -50,8 +52,14 @@ public record StopResult(ChangeScreen change, String noun) {
         if (!refused.isEmpty()) {
             answer.verdict("The " + noun + " did not complete for " + ChangeScreen.counted(refused));
         }
+        if (change.hasMissedCut()) {
+            answer.verdict(CutFacts.MISSED);
+        }
         change.addRefusals(answer.findings());
-        change.addWarnings(answer.findings(), notice -> true);
+        // The receipts have the details of the cut.
+        change.addWarnings(answer.findings(), notice -> Stream.of(
+                        StatusCode.CUT_REACHED, StatusCode.CUT_COUNTED, StatusCode.CUT_MISSED)
+                .noneMatch(notice::is));
         // A topic that was migrated earlier must not be taken for one that this command has stopped.
         Map<Boolean, List<TopicResult>> earlier = change.accepted().stream()
                 .collect(Collectors.partitioningBy(topic -> ChangeScreen.has(topic, StatusCode.ALREADY_STOPPED)));

@@ -35,6 +35,7 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -55,6 +56,8 @@ import java.util.stream.Stream;
 public final class ReadinessCheck {
     private static final long POLL_MARGIN_MS = 1_000;
     private static final long SOURCE_TIMEOUT_MS = 10_000;
+    /** A cut is never quite current, so this age is accepted also with a lower limit on the lag. */
+    private static final long CUT_AGE_MS = 5_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -270,6 +273,10 @@ public final class ReadinessCheck {
                     FindingKind.SYNC,
                     StatusCode.OFFSETS_NOT_SYNCED.of().with(Notice.SUBJECTS, Texts.some(withoutOffsets())));
         }
+        CutStatus cut = active.isEmpty() ? null : receipts.cuts().status();
+        if (cut != null) {
+            checkCut(cut);
+        }
         mirror.ledger().countAll(mirror.name()).forEach((kind, entries) -> {
             Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());
             add(Severity.WARNING, FindingKind.LEDGER, losses);
@@ -281,7 +288,19 @@ public final class ReadinessCheck {
                 active.stream().mapToInt(LocalTopic::partitions).sum(),
                 lagMs < 0 || chain.lagMs() < 0 ? -1 : lagMs + chain.lagMs(),
                 List.copyOf(findings),
-                receipts.offsetsAgeMs(active));
+                receipts.offsetsAgeMs(active),
+                cut);
+    }
+
+    private void checkCut(CutStatus cut) {
+        if (cut.ageMs() > Math.max(maxLagMs, CUT_AGE_MS)) {
+            Notice old = StatusCode.CUT_OLD.of(cut.age()).with("ageMs", cut.ageMs());
+            add(Severity.ERROR, FindingKind.CUT, cut.explain(old));
+        } else {
+            cut.remarks()
+                    .forEach(
+                            remark -> add(cut.isProven() ? Severity.WARNING : Severity.ERROR, FindingKind.CUT, remark));
+        }
     }
 
     /** Returns the largest lag, or -1 if one is unknown. */

@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceGroups;
 import io.kagami.mirror.sync.UnsupportedGroups;
@@ -29,7 +30,9 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopic;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -42,6 +45,9 @@ public final class SourceInspection {
     /** The first Metadata version that reports authorized operations. */
     private static final int OPERATIONS_VERSION = 8;
 
+    private static final List<String> CUT_TOPICS =
+            List.of(InternalRecords.OFFSETS_TOPIC, InternalRecords.TRANSACTIONS_TOPIC);
+
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Predicate<String> needed;
@@ -52,6 +58,7 @@ public final class SourceInspection {
     private final Map<String, SourceGroups.Unsupported> unsupported = new TreeMap<>();
     private final List<PatternMatch> matches = new ArrayList<>();
     private final List<Notice> warnings = new ArrayList<>();
+    private final List<Notice> cutProblems = new ArrayList<>();
     /** Null until the source has listed them. */
     private SortedSet<String> topics;
 
@@ -65,6 +72,7 @@ public final class SourceInspection {
      * @param unreachable by id, why an advertised broker cannot be used
      * @param denied the needed topics on which the mirror's principal lacks an operation
      * @param aclsKnown false if the source did not report the principal's operations
+     * @param cutProblems the internal topics that a consistent cut needs and cannot read
      */
     public record Result(
             SourceCheck check,
@@ -72,7 +80,8 @@ public final class SourceInspection {
             Map<Integer, String> unreachable,
             Map<AclOperation, List<String>> denied,
             boolean aclsKnown,
-            List<Notice> unsupportedGroups) {}
+            List<Notice> unsupportedGroups,
+            List<Notice> cutProblems) {}
 
     /** @param needed the topics whose ACLs are checked */
     public SourceInspection(
@@ -112,15 +121,34 @@ public final class SourceInspection {
             return;
         }
         aclsRequested = true;
+        List<String> forCut = mirror.config().keepsCut() ? CUT_TOPICS : List.of();
         mirror.onLoop(
-                MetadataCalls.withOperations(topics.stream().filter(needed).toList())
+                MetadataCalls.withOperations(Stream.concat(topics.stream().filter(needed), forCut.stream())
+                                .distinct()
+                                .toList())
                         .sendTo(connection::send),
                 response -> {
-                    response.topics().forEach(topic -> onOperations(topic.name(), topic.topicAuthorizedOperations()));
+                    for (MetadataResponseTopic topic : response.topics()) {
+                        if (forCut.contains(topic.name())) {
+                            onCutTopic(topic);
+                        } else {
+                            onOperations(topic.name(), topic.topicAuthorizedOperations());
+                        }
+                    }
                     aclsKnown = true;
                     listGroups(connection);
                 },
                 failure -> listGroups(connection));
+    }
+
+    private void onCutTopic(MetadataResponseTopic topic) {
+        int operations = topic.topicAuthorizedOperations();
+        if (topic.errorCode() == Errors.TOPIC_AUTHORIZATION_FAILED.code()
+                || (has(operations, AclOperation.DESCRIBE) && !has(operations, AclOperation.READ))) {
+            cutProblems.add(StatusCode.CUT_DENIED.of(topic.name()));
+        } else if (topic.partitions().isEmpty()) {
+            cutProblems.add(StatusCode.CUT_TOPIC_HIDDEN.of(topic.name()));
+        }
     }
 
     private void onOperations(String topic, int operations) {
@@ -200,15 +228,25 @@ public final class SourceInspection {
                 && !mirror.config().syncs().groups().isEmpty()) {
             warnings.add(StatusCode.NO_GROUP_LISTED.of());
         }
-        SourceCheck check =
-                new SourceCheck(matches, warnings.stream().map(Notice::text).toList());
+        List<Notice> withoutCut = cutProblems.stream()
+                .map(problem -> StatusCode.CUT_ABSENT
+                        .of()
+                        .with("reason", problem.text())
+                        .causedBy(List.of(problem)))
+                .toList();
+        SourceCheck check = new SourceCheck(
+                matches,
+                Stream.concat(warnings.stream(), withoutCut.stream())
+                        .map(Notice::text)
+                        .toList());
         done.accept(new Result(
                 check,
                 warnings,
                 new TreeMap<>(unreachable),
                 Map.copyOf(denied),
                 aclsKnown,
-                UnsupportedGroups.notices(unsupported, mirror.config().syncs().groups())));
+                UnsupportedGroups.notices(unsupported, mirror.config().syncs().groups()),
+                withoutCut));
     }
 
     /** @param names null if the source has not listed them */

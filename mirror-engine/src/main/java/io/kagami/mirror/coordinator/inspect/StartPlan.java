@@ -18,6 +18,7 @@ import io.kagami.mirror.source.RemoteSizes;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceSizes;
+import io.kagami.mirror.source.TransactionalTopics;
 import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.sync.AclGate;
@@ -45,6 +46,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -249,6 +251,7 @@ public final class StartPlan {
         }
         inspected.warnings().forEach(warning -> add(Severity.WARNING, FindingKind.FILTER, null, warning));
         inspected.unsupportedGroups().forEach(groups -> add(Severity.WARNING, FindingKind.GROUPS, null, groups));
+        inspected.cutProblems().forEach(problem -> add(Severity.WARNING, FindingKind.CUT, null, problem));
         List<String> started = withAction(CREATE, ADOPT, MIRRORED);
         if (started.isEmpty() && findings.stream().noneMatch(finding -> finding.severity() == Severity.ERROR)) {
             add(Severity.ERROR, FindingKind.NO_MATCH, null, StatusCode.NOTHING_TO_MIRROR.of());
@@ -260,11 +263,38 @@ public final class StartPlan {
                 .toList();
         checkAclSync(
                 started,
-                () -> SourceSizes.read(
-                        source,
+                () -> recommendCut(
+                        started,
                         reachable,
-                        withAction(CREATE).stream().map(metadata.topics()::get).toList(),
-                        local -> RemoteSizes.add(source, configs, local, this::respond)));
+                        () -> SourceSizes.read(
+                                source,
+                                reachable,
+                                withAction(CREATE).stream()
+                                        .map(metadata.topics()::get)
+                                        .toList(),
+                                local -> RemoteSizes.add(source, configs, local, this::respond))));
+    }
+
+    private void recommendCut(List<String> started, List<Integer> reachable, Runnable then) {
+        if (mirror.config().keepsCut()) {
+            then.run();
+            return;
+        }
+        List<TopicPartition> partitions = started.stream()
+                .flatMap(topic -> metadata.topics().get(topic).partitions().stream()
+                        .filter(partition -> reachable.contains(partition.leader()))
+                        .map(partition -> new TopicPartition(topic, partition.partition())))
+                .toList();
+        TransactionalTopics.read(source, partitions, found -> {
+            if (!found.names().isEmpty()) {
+                add(Severity.WARNING, FindingKind.CUT, null, StatusCode.CUT_RECOMMENDED.of(Texts.some(found.names())));
+            } else {
+                found.problem()
+                        .ifPresent(problem -> add(
+                                Severity.UNKNOWN, FindingKind.CUT, null, StatusCode.CUT_PRODUCERS_UNKNOWN.of(problem)));
+            }
+            then.run();
+        });
     }
 
     /** Topics with the same difference share a finding. */

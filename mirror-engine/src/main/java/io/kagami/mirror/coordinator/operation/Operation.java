@@ -128,8 +128,13 @@ public final class Operation {
 
     public void warn(Notice warning) {
         warn(warning.text());
+        inform(warning);
+    }
+
+    /** Adds a notice to the response that is no warning. */
+    public void inform(Notice notice) {
         if (notices.size() < NOTICES_MAX) {
-            notices.add(warning);
+            notices.add(notice);
         }
     }
 

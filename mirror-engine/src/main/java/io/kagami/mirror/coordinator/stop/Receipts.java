@@ -426,7 +426,8 @@ public final class Receipts {
                 groups.omitted(),
                 cut.isPresent() ? Long.valueOf(cut.get().ageMs()) : offsetsAgeMs(List.of(topic)),
                 false,
-                cut.orElse(null));
+                cut.orElse(null),
+                cut.isEmpty() && topic.role().lastStop().isConsistent());
     }
 
     /** A consistent failover takes the offsets from its cut instead. */

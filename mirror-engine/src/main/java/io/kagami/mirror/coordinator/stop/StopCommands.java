@@ -26,6 +26,7 @@ import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.time.Instant;
@@ -36,6 +37,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
@@ -379,6 +381,9 @@ public final class StopCommands {
         PendingStop stop = command.stop();
         List<String> unfinished =
                 command.topics().stream().filter(topic -> !isFinished(topic)).toList();
+        if (stop.isConsistent()) {
+            reportCut(stop.operation(), command.topics(), unfinished.isEmpty());
+        }
         unfinished.stream()
                 .flatMap(topic -> command.damage().getOrDefault(topic, List.of()).stream())
                 .filter(notice -> notice.is(StatusCode.DAMAGE_PENDING))
@@ -393,6 +398,27 @@ public final class StopCommands {
                     },
                     stop.operation()::fail);
         });
+    }
+
+    /** Only the receipts show whether a consistent failover has reached its cut. */
+    private void reportCut(Operation operation, Set<String> topics, boolean finished) {
+        List<Receipt> written = topics.stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .map(receipts::of)
+                .filter(Objects::nonNull)
+                .toList();
+        List<Receipt.Cut> reached =
+                written.stream().map(Receipt::cut).filter(Objects::nonNull).toList();
+        if (written.stream().anyMatch(Receipt::cutMissed)) {
+            operation.warn(StatusCode.CUT_MISSED.of());
+        } else if (finished && !reached.isEmpty()) {
+            long ageMs = reached.stream().mapToLong(Receipt.Cut::ageMs).max().orElseThrow();
+            operation.inform(
+                    StatusCode.CUT_REACHED.of(LossText.durationRoundedUp(ageMs)).with("ageMs", ageMs));
+            if (reached.stream().anyMatch(Receipt.Cut::counted)) {
+                operation.warn(StatusCode.CUT_COUNTED.of());
+            }
+        }
     }
 
     private TopicResult result(String name, Operation operation, StatusSnapshot statuses) {

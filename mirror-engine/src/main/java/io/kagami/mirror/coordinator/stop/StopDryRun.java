@@ -210,7 +210,7 @@ final class StopDryRun {
                                             topic.name(),
                                             stop.drains()
                                                     ? delays(round(rounds, topic, metadata, ends), forwarded, findings)
-                                                    : cut == null ? List.of() : List.of(cut.forecast(topic.name())),
+                                                    : cut == null ? List.of() : List.of(cutForecast(topic)),
                                             forecast(topic, known, ends, metadata.isPresent()),
                                             forwarded));
                                 }
@@ -240,6 +240,10 @@ final class StopDryRun {
             stop.operation().warn(StatusCode.CUT_AVAILABLE.of(status.age()).with("ageMs", status.ageMs()));
         }
         return CompletableFuture.completedFuture(null);
+    }
+
+    private Notice cutForecast(LocalTopic topic) {
+        return cut.forecast(topic.name()).with("salvage", mirror.config().salvage());
     }
 
     private static DrainRound.Topic round(

@@ -16,6 +16,7 @@ import org.apache.kafka.common.Uuid;
  * @param handover whether the topic was handed over to the mirror's cluster instead. The end offsets are then those of both clusters, and the group
  *     offsets are the target's.
  * @param cut null unless the failover has taken all its topics to a consistent cut
+ * @param cutMissed whether the failover was to go to a consistent cut, and has not
  */
 public record Receipt(
         String mirror,
@@ -32,7 +33,8 @@ public record Receipt(
         int groupsOmitted,
         Long offsetsAgeMs,
         boolean handover,
-        Cut cut) {
+        Cut cut,
+        boolean cutMissed) {
     /**
      * @param ageMs at the stop
      * @param counted whether the cut relies on counting the markers of transaction version 1
@@ -67,7 +69,8 @@ public record Receipt(
                 groupsOmitted,
                 null,
                 false,
-                null);
+                null,
+                false);
     }
 
     /** The same receipt with all group offsets omitted, which is small enough to stay in memory. */
@@ -87,7 +90,8 @@ public record Receipt(
                 groupsOmitted + groups.size(),
                 offsetsAgeMs,
                 handover,
-                cut);
+                cut,
+                cutMissed);
     }
 
     /**

@@ -1,0 +1,194 @@
+package io.kagami.cli.demo;
+
+import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.Screen;
+import io.kagami.cli.view.Table;
+import io.kagami.cli.wire.Groups;
+import io.kagami.cli.wire.Offsets;
+import io.kagami.cli.wire.Refused;
+import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.CutStatus;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.common.TopicPartition;
+
+/**
+ * The demo of a consistent failover: the source is killed under an exactly-once bank while one of its topics lags, and the bank continues on Kagami. Each
+ * step throws {@link DemoFailed} unless its result is the one that it prints. Blocks; for one thread.
+ */
+final class Disaster {
+    private static final String PROGRAM = "DemoBank.java";
+    private static final String GROUP = "bank";
+    private static final int PARTITIONS = 3;
+    private static final int BOOKED_MIN = 1_000;
+    private static final int TORN_MIN = 300;
+    private static final long PATIENCE_MS = 90_000;
+
+    private final ForkedKafka kafka;
+    private final Wire source;
+    private final Wire destination;
+    private final String mirror;
+    private final Screen screen;
+    private final Steps steps;
+
+    Disaster(ForkedKafka kafka, Wire source, Wire destination, String mirror, Screen screen, Steps steps) {
+        this.kafka = kafka;
+        this.source = source;
+        this.destination = destination;
+        this.mirror = mirror;
+        this.screen = screen;
+        this.steps = steps;
+    }
+
+    /** The bank runs from its source file. */
+    static void requireCompiler() {
+        if (ModuleLayer.boot().findModule("jdk.compiler").isEmpty()) {
+            throw new DemoFailed("--disaster compiles a small application, so it needs a JDK. Set JAVA_HOME to one.");
+        }
+    }
+
+    /** @param kagami the bootstrap servers of the destination */
+    void run(SourceSecurity security, String kagami) {
+        steps.begin("Starting a bank on the source");
+        SourceWriter writer = new SourceWriter(source);
+        Books.TOPICS.forEach(topic -> writer.create(topic, PARTITIONS, Map.of()));
+        try (ChildJvm bank = kafka.startProgram(PROGRAM, "bank-on-source", List.of(kafka.bootstrap(), "customers"))) {
+            await(bank, "the bank's first commit", () -> !new Groups(source)
+                    .committed(GROUP)
+                    .isEmpty());
+            steps.done("Started a bank that books each transfer's debit and credit in one transaction");
+            mirror(bank, security);
+            lag(bank);
+            steps.begin("Killing the source");
+            kafka.kill(1);
+            bank.kill();
+            steps.done("Killed the source and the bank with SIGKILL");
+        }
+        failOver();
+        continueBank(kagami);
+        audit();
+    }
+
+    private void mirror(ChildJvm bank, SourceSecurity security) {
+        steps.begin("Mirroring the running bank");
+        new MirrorRun(destination, mirror, screen, steps)
+                .start(kafka.bootstrap(), security, Map.of("failover.consistent", "true"));
+        await(bank, "a consistent cut", this::hasCut);
+        await(bank, "the bank's records", () -> count(Books.CREDITS) >= BOOKED_MIN);
+        steps.done("Mirrored the running bank with failover.consistent=true");
+    }
+
+    private boolean hasCut() {
+        CutStatus cut =
+                destination.describeMirrors(List.of(mirror)).get(0).health().cut();
+        if (cut == null) {
+            return false;
+        }
+        steps.show(cut.remarks().stream().map(Notice::text).toList());
+        return cut.isProven() && cut.notes().isEmpty();
+    }
+
+    private void lag(ChildJvm bank) {
+        steps.begin("Letting topic " + Books.CREDITS + " fall behind");
+        command(PrivateApi.PAUSE_MIRROR_TOPICS, Books.CREDITS, List.of(), "Cannot pause the mirror");
+        await(bank, "a lag", () -> count(Books.DEBITS) - count(Books.CREDITS) >= TORN_MIN);
+        steps.done("Paused the mirror of topic " + Books.CREDITS + ", to imitate a lagging partition");
+    }
+
+    private void failOver() {
+        Books torn = Books.read(destination);
+        steps.print("    Kagami has " + Numbers.count(torn.debits().size()) + " debits, but "
+                + Numbers.count(torn.credits().size()) + " credits: "
+                + amount(Books.cents(torn.debits()) - Books.cents(torn.credits())) + " is in no account.");
+        steps.begin("Failing over with --consistent");
+        MirrorResponse stopped =
+                command(PrivateApi.STOP_MIRROR_TOPICS, "all", List.of("consistent"), "Cannot fail over");
+        if (stopped.notices().stream().noneMatch(notice -> notice.is(StatusCode.CUT_REACHED))) {
+            throw new DemoFailed("The failover did not reach the cut: " + String.join("; ", stopped.warnings()));
+        }
+        Books cut = Books.read(destination);
+        steps.done("Failed over to the consistent cut, with "
+                + Numbers.count(cut.debits().size()) + " debits and "
+                + Numbers.count(cut.credits().size()) + " credits");
+    }
+
+    private void continueBank(String kagami) {
+        steps.begin("Starting the same bank on Kagami");
+        int before = count(Books.CREDITS);
+        Map<TopicPartition, Long> ends = new Offsets(destination).ends(destination.metadata(List.of(Books.TRANSFERS)));
+        try (ChildJvm bank = kafka.startProgram(PROGRAM, "bank-on-kagami", List.of(kagami))) {
+            await(bank, "the remaining transfers", () -> new Groups(destination)
+                    .committed(GROUP)
+                    .equals(ends));
+            // The markers of the last transaction can follow its offsets.
+            int transfers = count(Books.TRANSFERS);
+            await(bank, "the last entries", () -> Math.min(count(Books.DEBITS), count(Books.CREDITS)) >= transfers);
+        }
+        steps.done("Continued the bank on Kagami, where it booked " + Numbers.count(count(Books.CREDITS) - before)
+                + " more transfers");
+    }
+
+    private void audit() {
+        steps.begin("Comparing every debit and credit with its transfer");
+        Books books = Books.read(destination);
+        Books.Audit audit = books.audit();
+        if (!audit.balances()) {
+            throw new DemoFailed("The books do not balance: " + audit.missing() + " entries are missing, and "
+                    + audit.surplus() + " are repeated or have no transfer.");
+        }
+        steps.done("Compared every debit and credit with its transfer");
+        Table table = new Table("TOPIC", "RECORDS", "AMOUNT");
+        row(table, Books.TRANSFERS, books.transfers());
+        row(table, Books.DEBITS, books.debits());
+        row(table, Books.CREDITS, books.credits());
+        steps.print("");
+        table.lines().forEach(line -> steps.print("  " + line));
+    }
+
+    private static void row(Table table, String topic, List<String> records) {
+        table.row(topic, Numbers.count(records.size()), amount(Books.cents(records)));
+    }
+
+    private static String amount(long cents) {
+        return String.format(Locale.ROOT, "$%,.2f", cents / 100.0);
+    }
+
+    private int count(String topic) {
+        return VisibleRecords.values(destination, topic).size();
+    }
+
+    private MirrorResponse command(PrivateApi api, String topics, List<String> options, String failure) {
+        MirrorResponse response = destination.mirrors(
+                api, new MirrorTopicsRequest(mirror, List.of(topics), List.of(), options), MirrorResponse.class);
+        destination.check(response.errorCode(), response.errorMessage(), failure);
+        response.topics().forEach(topic -> destination.check(topic.errorCode(), topic.errorMessage(), failure));
+        return response;
+    }
+
+    /** Requests fail until the coordinators have loaded, so they are repeated. */
+    private void await(ChildJvm bank, String what, BooleanSupplier arrived) {
+        long deadlineMs = steps.nowMs() + PATIENCE_MS;
+        String lastError = "";
+        while (bank.alive() && steps.nowMs() < deadlineMs) {
+            try {
+                if (arrived.getAsBoolean()) {
+                    return;
+                }
+                lastError = "";
+            } catch (Refused e) {
+                lastError = " " + e.getMessage();
+            }
+            SourceWriter.pause();
+        }
+        throw new DemoFailed("The demo waited in vain for " + what + "." + lastError + " The bank "
+                + (bank.alive() ? "is running" : "has exited") + "; last lines of " + bank.log() + ":\n"
+                + ChildJvm.tail(bank.log(), 12));
+    }
+}

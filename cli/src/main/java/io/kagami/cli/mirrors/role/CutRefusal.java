@@ -1,0 +1,44 @@
+package io.kagami.cli.mirrors.role;
+
+import io.kagami.cli.mirrors.action.ChangeScreen;
+import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.Screen;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import java.util.Optional;
+
+/** The screen for a consistent failover that was refused as a whole. The response repeats the cause for each topic. */
+record CutRefusal(MirrorResponse response, Notice cause) {
+    /** Empty if the cut has refused nothing, or if a topic has been stopped or would be. */
+    static Optional<CutRefusal> of(MirrorResponse response) {
+        ChangeScreen change = new ChangeScreen(response);
+        if (change.accepted().stream().anyMatch(CutRefusal::changes)) {
+            return Optional.empty();
+        }
+        return change.refused().stream()
+                .flatMap(topic -> topic.causes().stream())
+                .filter(cause -> cause.code().startsWith("CUT_"))
+                .findFirst()
+                .map(cause -> new CutRefusal(response, cause));
+    }
+
+    private static boolean changes(TopicResult topic) {
+        return ChangeScreen.has(topic, StatusCode.STOP_FORECAST)
+                || (topic.loss() != null && !ChangeScreen.has(topic, StatusCode.ALREADY_STOPPED));
+    }
+
+    /** The screen, without the next command. */
+    Answer answer(Screen screen) {
+        Answer answer = new Answer(screen).verdict("A consistent failover is not possible, so no topic is stopped.");
+        answer.findings().add(null, cause);
+        List<TopicResult> others = response.topics().stream()
+                .filter(topic -> !topic.causes().contains(cause))
+                .toList();
+        new ChangeScreen(new MirrorResponse(response.errorCode(), null, others, List.of()))
+                .addRefusals(answer.findings());
+        return answer;
+    }
+}

@@ -1,0 +1,127 @@
+package io.kagami.cli.view;
+
+import io.kagami.protocol.status.CutStatus;
+import io.kagami.protocol.status.LossText;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/** The consistent cut before and after a failover, as facts of an {@link Answer} and in JSON. */
+public final class CutFacts {
+    /** The verdict on a failover that has made its topics writable without reaching the cut. */
+    public static final String MISSED = "The failover did NOT reach the cut: transactions can be torn or repeated.";
+
+    private static final String LABEL = "Consistent cut";
+
+    private CutFacts() {}
+
+    /** @param cut null if the mirror keeps none */
+    public static void addStatus(Answer answer, CutStatus cut) {
+        if (cut != null) {
+            answer.fact(LABEL, cut.isProven() ? cut.age() + " old; failover --consistent goes back to it" : "none");
+        }
+    }
+
+    /** @param forecasts the notices {@link StatusCode#CUT_FORECAST} of all topics; not empty */
+    public static void addForecast(Answer answer, List<Notice> forecasts, boolean counted) {
+        long commits = sum(forecasts, "commits");
+        long offsets = sum(forecasts, "offsets");
+        long plain = sum(forecasts, "plainRecords");
+        answer.fact(LABEL, LossText.durationRoundedUp(number(forecasts.get(0), "ageMs")) + " old");
+        answer.fact(
+                "Beyond the cut",
+                commits == 0
+                        ? "no committed transaction"
+                        : counted(commits, "committed transaction") + ", counted per partition, which "
+                                + "applications must compute again");
+        if (offsets > 0) {
+            answer.fact(
+                    "Truncation",
+                    counted(offsets, "offset") + " (" + Numbers.bytes(sum(forecasts, "bytes")) + ") with "
+                            + (plain == 0 ? "no plain records" : counted(plain, "plain record"))
+                            + ("false".equals(forecasts.get(0).values().get("salvage"))
+                                    ? "; NOT saved, because salvage is false"
+                                    : "; saved to salvage files first"));
+        }
+        addPromise(answer, counted);
+    }
+
+    /** @param scope empty if all topics of the screen have reached the cut */
+    public static void addReached(Answer answer, long ageMs, boolean counted, String scope) {
+        answer.fact(LABEL, "reached" + scope + "; it was " + LossText.durationRoundedUp(ageMs) + " old");
+        if (scope.isEmpty()) {
+            addPromise(answer, counted);
+        } else {
+            addAssumption(answer, counted);
+        }
+    }
+
+    private static void addPromise(Answer answer, boolean counted) {
+        answer.fact("Group offsets", "from the cut; only consumers without transactions repeat work");
+        addAssumption(answer, counted);
+    }
+
+    private static void addAssumption(Answer answer, boolean counted) {
+        if (counted) {
+            answer.fact("Assumption", StatusCode.CUT_COUNTED.of().cause());
+        }
+    }
+
+    private static String counted(long number, String noun) {
+        return Numbers.count(number) + " " + noun + (number == 1 ? "" : "s");
+    }
+
+    private static long sum(List<Notice> notices, String name) {
+        return notices.stream().mapToLong(notice -> number(notice, name)).sum();
+    }
+
+    private static long number(Notice notice, String name) {
+        return Long.parseLong(notice.values().get(name));
+    }
+
+    public static boolean has(List<Notice> notices, StatusCode code) {
+        return notices.stream().anyMatch(notice -> notice.is(code));
+    }
+
+    /** Adds the key {@code cut}, unless the mirror keeps none. */
+    public static void putStatus(Map<String, Object> json, CutStatus cut) {
+        if (cut != null) {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("proven", cut.isProven());
+            map.put("ageMs", Json.known(cut.ageMs()));
+            map.put("counted", cut.counted());
+            map.put("notes", NoticeJson.of(cut.notes()));
+            json.put("cut", map);
+        }
+    }
+
+    /**
+     * Adds the key {@code cut} for a consistent failover or its dry run, or {@code cutMissed}.
+     *
+     * @param notices those of the response and of its topics
+     */
+    public static void putResult(Map<String, Object> json, List<Notice> notices) {
+        List<Notice> forecasts = notices.stream()
+                .filter(notice -> notice.is(StatusCode.CUT_FORECAST))
+                .toList();
+        Optional<Notice> aged = notices.stream()
+                .filter(notice -> notice.is(StatusCode.CUT_REACHED) || notice.is(StatusCode.CUT_FORECAST))
+                .findFirst();
+        aged.ifPresent(notice -> {
+            Map<String, Object> map = new LinkedHashMap<>();
+            map.put("ageMs", number(notice, "ageMs"));
+            map.put("counted", has(notices, StatusCode.CUT_COUNTED));
+            if (!forecasts.isEmpty()) {
+                List.of("commits", "offsets", "bytes", "plainRecords")
+                        .forEach(name -> map.put(name, sum(forecasts, name)));
+            }
+            json.put("cut", map);
+        });
+        if (has(notices, StatusCode.CUT_MISSED)) {
+            json.put("cutMissed", true);
+        }
+    }
+}

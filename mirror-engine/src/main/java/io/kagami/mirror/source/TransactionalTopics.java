@@ -1,0 +1,72 @@
+package io.kagami.mirror.source;
+
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.client.admin.AdminDriver.Job;
+import io.kagami.protocol.client.admin.Limits;
+import io.kagami.protocol.client.admin.LogCalls;
+import io.kagami.protocol.client.admin.Result;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedSet;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
+
+/**
+ * Finds the source topics with transactional producers. It uses DescribeProducers, which needs only READ, so it sees the producers that have not expired
+ * yet, and none before Kafka 2.8. Used on the mirror's loop only.
+ */
+public final class TransactionalTopics {
+    /** A partition can have many thousands of producers. */
+    private static final Limits<TopicPartition> LIMITS =
+            Limits.<TopicPartition>keys(50).inFlight(1, 16);
+
+    private final SortedSet<String> names = new TreeSet<>();
+    private String problem;
+
+    private TransactionalTopics() {}
+
+    public static void read(
+            SourceCluster source, Collection<TopicPartition> partitions, Consumer<TransactionalTopics> done) {
+        TransactionalTopics found = new TransactionalTopics();
+        source.toLeaders(
+                partitions,
+                new Job<>(
+                        LIMITS,
+                        batch -> batch.send(LogCalls.producers(batch.keys())),
+                        found::onResults,
+                        () -> done.accept(found)));
+    }
+
+    private void onResults(Map<TopicPartition, Result<List<ProducerState>>> results) {
+        results.forEach((partition, result) -> {
+            if (result.ok() && result.value().stream().anyMatch(TransactionalTopics::isTransactional)) {
+                names.add(partition.topic());
+            } else if (!result.ok() && !isUnsupported(result)) {
+                problem = partition + ": " + SourceFaults.reason(result);
+            }
+        });
+    }
+
+    /** Only a marker sets the coordinator epoch. */
+    private static boolean isTransactional(ProducerState producer) {
+        return producer.coordinatorEpoch() >= 0 || producer.currentTxnStartOffset() >= 0;
+    }
+
+    private static boolean isUnsupported(Result<?> result) {
+        return result.failure() != null && Causes.of(result.failure()) instanceof UnsupportedApi;
+    }
+
+    public List<String> names() {
+        return List.copyOf(names);
+    }
+
+    /** Why a partition could not be checked. */
+    public Optional<String> problem() {
+        return Optional.ofNullable(problem);
+    }
+}
