@@ -2,6 +2,7 @@ package io.kagami.cli.ledger;
 
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.CutFacts;
+import io.kagami.cli.view.GapFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.LossTable;
 import io.kagami.cli.view.Numbers;
@@ -30,6 +31,7 @@ public final class ReceiptSummary {
     private final Map<String, Map<?, ?>> cuts = new LinkedHashMap<>();
 
     private boolean cutMissed;
+    private final List<Map<?, ?>> gaps = new ArrayList<>();
 
     /** @param receipts by topic; not empty */
     public ReceiptSummary(Map<String, Map<String, Object>> receipts) {
@@ -44,6 +46,11 @@ public final class ReceiptSummary {
                     .map(each -> each.get("remark").toString())
                     .distinct()
                     .forEach(remark -> notes.add(new Note("remark", topic, remark)));
+            for (Map<?, ?> partition : partitions) {
+                if (partition.get("offsetGap") instanceof Map<?, ?> gap) {
+                    gaps.add(gap);
+                }
+            }
             times.accept(number(receipt, "stoppedAtMs"));
             cutMissed |= Boolean.TRUE.equals(receipt.get("cutMissed"));
             if (receipt.get("cut") instanceof Map<?, ?> cut) {
@@ -94,6 +101,7 @@ public final class ReceiptSummary {
         } else {
             LossFacts.addOffsets(answer, agesMs.stream());
         }
+        GapFacts.addResult(answer, gaps);
         notes.forEach(note -> answer.findings().add(note.kind(), note.topic(), note.text()));
     }
 

@@ -85,6 +85,7 @@ public abstract class PreviewedAction extends TopicsAction {
                         "--off",
                         "--force",
                         "--consistent",
+                        "--offset-gap",
                         "--recreate",
                         "--accept-config",
                         "--truncate-local",

@@ -155,10 +155,12 @@ public final class StopCommands {
                             if (review.refusal() != null) {
                                 stop.refuse(admitted, review.refusal());
                             }
-                            return record(stop, review.refusal() == null ? topics : List.of());
+                            return recordWithGap(stop, review.refusal() == null ? admitted : List.of());
                         }),
                         recorded -> {},
                         stop.operation()::fail);
+            } else if (stop.hasOffsetGap()) {
+                mirror.onLoop(recordWithGap(stop, admitted), recorded -> {}, stop.operation()::fail);
             } else {
                 record(stop, topics);
             }
@@ -219,7 +221,7 @@ public final class StopCommands {
                 .fullDisks()
                 .filter(disks -> statuses.of(topic).stream()
                         .anyMatch(part -> mirror.cluster().lacksSpace(part.id())))
-                .map(disks -> "; " + disks + ". Unlike a drain, kagami mirrors failover needs no space")
+                .map(disks -> "; " + disks + ". Unlike a drain, a failover needs no space")
                 .orElse("");
     }
 
@@ -237,6 +239,21 @@ public final class StopCommands {
                 ? Optional.empty()
                 : Optional.of("topic " + topic + " starts later than on the source; it lacks the offsets "
                         + Texts.some(ranges));
+    }
+
+    /** As {@link #record}, after it has stored the offset gaps that the command asks for. */
+    private CompletionStage<Void> recordWithGap(PendingStop stop, List<LocalTopic> admitted) {
+        List<String> topics = admitted.stream().map(LocalTopic::name).toList();
+        if (!stop.hasOffsetGap() || topics.isEmpty()) {
+            return record(stop, topics);
+        }
+        return receipts.gaps().admit(topics, stop.operation().request().offsetGap(), review -> {
+            review.warnings().forEach(stop.operation()::warn);
+            if (review.refusal() != null) {
+                stop.refuse(admitted, review.refusal());
+            }
+            return record(stop, review.refusal() == null ? topics : List.of());
+        });
     }
 
     /** The stage completes when the metadata has the stop. The operation reports its failure. */
@@ -425,6 +442,10 @@ public final class StopCommands {
         Optional<LocalTopic> topic = mirror.cluster().topic(name);
         Receipt receipt = topic.map(receipts::of).orElse(null);
         if (receipt != null) {
+            if (operation.request().selection().permits().contains(Permit.OFFSET_GAP)
+                    && receipt.partitions().stream().anyMatch(row -> row.offsetGap() == null)) {
+                return TopicResults.invalidState(name, StatusCode.OFFSET_GAP_MISSED.of());
+            }
             String line = ReceiptText.line(receipt);
             if (operation.precedes(topic.get())) {
                 return new TopicResult(name, (short) 0, line, List.of(), FailoverLosses.of(receipt));
