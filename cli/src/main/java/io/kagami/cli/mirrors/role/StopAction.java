@@ -33,7 +33,10 @@ abstract class StopAction extends OperationAction {
         return CutRefusal.of(response).map(refusal -> refusal.answer(screen)
                 .next(
                         "Without the cut",
-                        suggest("failover", List.of(mirror), given("--topics", "--exclude", "--force", "--offset-gap"))));
+                        suggest(
+                                "failover",
+                                List.of(mirror),
+                                given("--topics", "--exclude", "--force", "--offset-gap"))));
     }
 
     @Override
