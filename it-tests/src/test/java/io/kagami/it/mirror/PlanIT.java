@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.acl.AclOperation;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -87,7 +88,38 @@ class PlanIT {
                                     .of("the source has ACLs")
                                     .text());
             assertThat(Canary.findIn(kagami.log())).isEmpty();
+            assertAdviceOnTheCut(source);
         }
+    }
+
+    private void assertAdviceOnTheCut(SecuredKafka source) throws Exception {
+        source.topicFor("mirror", "paid");
+        try (var producer = Fill.producer(source.plaintext(), Map.of("transactional.id", "bank"))) {
+            producer.initTransactions();
+            producer.beginTransaction();
+            Fill.get(producer.send(new ProducerRecord<>("paid", Fill.bytes("1"))));
+            producer.commitTransaction();
+        }
+        assertThat(kagami.mirrors("--plan", "--mirror", "prod", "--topics", "healthy,paid")
+                        .ok()
+                        .out())
+                .contains(StatusCode.CUT_RECOMMENDED.of("paid").text());
+
+        Path config = source.scramClient("SASL_SSL", "mirror")
+                .with("failover.consistent", "true")
+                .write(source.dir());
+        String[] plan = ("--plan --mirror cut --mirror-config " + config + " --topics paid").split(" ");
+        String offsets = StatusCode.CUT_DENIED.of("__consumer_offsets").cause();
+        String states = StatusCode.CUT_DENIED.of("__transaction_state").cause();
+        source.grant("mirror", "__transaction_state", AclOperation.DESCRIBE);
+        source.awaitMetadata();
+        assertThat(kagami.mirrors(plan).ok().out()).contains(offsets, states);
+
+        source.grant("mirror", "__transaction_state", AclOperation.READ);
+        source.awaitMetadata();
+        Cli.Result created = kagami.mirrors("--create", "--mirror", "cut", "--mirror-config", config.toString())
+                .ok();
+        assertThat(created.out() + created.err()).contains(offsets).doesNotContain(states);
     }
 
     @Test
