@@ -1,5 +1,7 @@
 package io.kagami.it.failover;
 
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.admin.Admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Cli;
@@ -32,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class OffsetGapIT {
     private static final Duration PATIENCE = Duration.ofSeconds(60);
     private static final String TOPIC = "orders";
+    private static final String GROUP = "billing";
     private static final TopicPartition PARTITION = new TopicPartition(TOPIC, 0);
 
     /** More than one index can hold. */
@@ -46,6 +49,9 @@ class OffsetGapIT {
                 KagamiProcess kagami = KagamiProcess.start("gap")) {
             Fill.create(source.bootstrap(), TOPIC, 1, Map.of());
             produce(source.bootstrap(), values("old", 100), Map.of("transactional.id", "writer"));
+            try (Admin admin = Fill.admin(source.bootstrap())) {
+                Fill.get(admin.alterConsumerGroupOffsets(GROUP, Map.of(PARTITION, new OffsetAndMetadata(101))).all());
+            }
             mirrorToCutAndPause(source, kagami);
             produce(source.bootstrap(), values("lost", 50), Map.of());
             long stored = read(source.bootstrap(), 0, 150).nextOffset();
@@ -56,13 +62,19 @@ class OffsetGapIT {
 
             Read resumed = read(kagami.bootstrap(), stored, 80);
             assertThat(resumed.values()).isEqualTo(values("new", 80));
+            // The mirror may have seen the source's end offset during the pause.
+            long gapEnd = resumed.nextOffset() - 80;
+            assertThat(gapEnd).isIn(101 + GAP, stored + GAP);
             try (Operator operator = new Operator(kagami)) {
                 Map<String, Object> receipt = operator.receipts(TOPIC).get(0);
                 assertThat(receipt).containsKey("cut");
                 assertThat(((Map<?, ?>) ((List<?>) receipt.get("partitions")).get(0)).get("offsetGap"))
-                        .isEqualTo(Map.of("startOffset", 101L, "endOffset", 101 + GAP, "estimated", false));
+                        .isEqualTo(Map.of("startOffset", 101L, "endOffset", gapEnd, "estimated", false));
             }
-            assertThat(resumed.nextOffset()).isEqualTo(101 + GAP + 80);
+            try (Admin admin = Fill.admin(kagami.bootstrap())) {
+                assertThat(Fill.get(admin.listConsumerGroupOffsets(GROUP).partitionsToOffsetAndMetadata()).get(PARTITION).offset())
+                        .isEqualTo(gapEnd);
+            }
             assertMirrorable(kagami, stored, resumed);
             assertExportable(kagami, resumed.nextOffset());
         }
