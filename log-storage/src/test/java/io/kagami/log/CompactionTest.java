@@ -2,6 +2,7 @@ package io.kagami.log;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.tuple;
 import static org.awaitility.Awaitility.await;
 
 import io.kagami.log.CompactedView.Row;
@@ -324,6 +325,27 @@ class CompactionTest {
         log.truncateTo(bound);
         assertThat(log.view().lastStableOffset()).isEqualTo(1);
         assertThat(CompactedView.committed(log.view())).extracting(Row::value).containsExactly("old");
+    }
+
+    @Test
+    void compactionCrossesTheOffsetGapOfAFailover() throws IOException {
+        long gapEnd = 7_000_000_000L;
+        fresh();
+        put("a", "old");
+        put("b", "kept");
+        log.resetProducers(0);
+        log.skipTo(0, gapEnd);
+        put("a", "new");
+        roll();
+        for (int pass = 0; pass < 10; pass++) {
+            compact();
+            nowMs += 2_000;
+        }
+        reopen();
+        assertThat(log.view().damage()).isEmpty();
+        assertThat(CompactedView.committed(log.view()))
+                .extracting(Row::offset, Row::value)
+                .startsWith(tuple(1L, "kept"), tuple(gapEnd, "new"));
     }
 
     @Test

@@ -1,7 +1,5 @@
 package io.kagami.it.failover;
 
-import org.apache.kafka.clients.consumer.OffsetAndMetadata;
-import org.apache.kafka.clients.admin.Admin;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Cli;
@@ -22,7 +20,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
@@ -50,7 +50,8 @@ class OffsetGapIT {
             Fill.create(source.bootstrap(), TOPIC, 1, Map.of());
             produce(source.bootstrap(), values("old", 100), Map.of("transactional.id", "writer"));
             try (Admin admin = Fill.admin(source.bootstrap())) {
-                Fill.get(admin.alterConsumerGroupOffsets(GROUP, Map.of(PARTITION, new OffsetAndMetadata(101))).all());
+                Fill.get(admin.alterConsumerGroupOffsets(GROUP, Map.of(PARTITION, new OffsetAndMetadata(101)))
+                        .all());
             }
             mirrorToCutAndPause(source, kagami);
             produce(source.bootstrap(), values("lost", 50), Map.of());
@@ -72,7 +73,9 @@ class OffsetGapIT {
                         .isEqualTo(Map.of("startOffset", 101L, "endOffset", gapEnd, "estimated", false));
             }
             try (Admin admin = Fill.admin(kagami.bootstrap())) {
-                assertThat(Fill.get(admin.listConsumerGroupOffsets(GROUP).partitionsToOffsetAndMetadata()).get(PARTITION).offset())
+                assertThat(Fill.get(admin.listConsumerGroupOffsets(GROUP).partitionsToOffsetAndMetadata())
+                                .get(PARTITION)
+                                .offset())
                         .isEqualTo(gapEnd);
             }
             assertMirrorable(kagami, stored, resumed);

@@ -40,7 +40,7 @@ public final class FailoverAction extends StopAction {
 
     @Option(
             names = "--offset-gap",
-            paramLabel = "N|auto",
+            paramLabel = "N",
             converter = OffsetGapConverter.class,
             description =
                     "Skip N offsets above the source's last known end, for consumers that store their own offsets, such as Flink. 'auto' estimates N.")
