@@ -61,6 +61,7 @@ class LayeringTest {
                     ".coordinator.start",
                     ".coordinator.operation",
                     ".sync",
+                    ".sync.core",
                     ".push",
                     ".leader",
                     ".forward",

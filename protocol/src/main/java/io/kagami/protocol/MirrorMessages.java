@@ -138,6 +138,7 @@ public final class MirrorMessages {
      * @param operationId of a start or stop; null lets the broker choose one
      * @param timeoutMs of a drain or a handover, or null
      * @param maxLagMs the lag that a check accepts, or null
+     * @param latestOffsets true stands for the option {@code latest-offsets}, which earlier releases would refuse although they do what it asks; or null
      */
     public record MirrorTopicsRequest(
             String mirror,
@@ -146,7 +147,8 @@ public final class MirrorMessages {
             List<String> options,
             @Tag(0) String operationId,
             @Tag(1) Long timeoutMs,
-            @Tag(2) Long maxLagMs)
+            @Tag(2) Long maxLagMs,
+            @Tag(3) Boolean latestOffsets)
             implements MirrorRequest {
         /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
@@ -158,9 +160,26 @@ public final class MirrorMessages {
             this(mirror, topics, exclude, options, null, null, null);
         }
 
-        /** Moves the numbers among the options to their fields. */
+        public MirrorTopicsRequest(String mirror, List<String> topics, List<String> exclude, List<String> options, String operationId, Long timeoutMs, Long maxLagMs) {
+            this(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, null);
+        }
+
+        public MirrorTopicsRequest withLatestOffsets() {
+            return new MirrorTopicsRequest(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, true);
+        }
+
+        /** Includes the option that has a field of its own. */
+        public List<String> allOptions() {
+            List<String> all = new ArrayList<>(options);
+            if (Boolean.TRUE.equals(latestOffsets)) {
+                all.add("latest-offsets");
+            }
+            return all;
+        }
+
+        /** Moves the numbers among the options to their fields, and {@code latestOffsets} to the options. */
         public MirrorTopicsRequest normalized() {
-            List<String> flags = new ArrayList<>(options);
+            List<String> flags = allOptions();
             return new MirrorTopicsRequest(
                     mirror,
                     topics,

@@ -59,6 +59,7 @@ import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -98,11 +99,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.mirror = mirror;
         this.source = source;
         this.leaders = new PartitionLeaders(mirror, peers);
-        this.syncs = new Syncs(mirror, source, leaders, configs);
+        this.lags = new LagMemory(mirror);
+        this.syncs = new Syncs(mirror, source, leaders, configs, lags::nowMs);
         this.starter =
                 new TopicStarter(mirror, source, leaders::previewTruncation, configs.sourceConfigs(), syncs.aclGate());
         this.discovery = new Discovery(mirror, source, leaders, starter);
-        this.lags = new LagMemory(mirror);
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
         this.receipts = new Receipts(mirror, source, leaders, syncs, lags, cuts, this::onReceipt);
@@ -119,13 +120,13 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.descriptions = new Descriptions(mirror, source, receipts);
     }
 
-    public void begin(LagStore.Checkpoint storedLag) {
+    public void begin(LagStore.Checkpoint storedLag, Map<String, ByteBuffer> coveredRows) {
         checkpoints.begin(storedLag);
         discovery.run();
         receipts.begin();
         drainWatch.schedule();
         Defects.review(mirror, leaders);
-        syncs.begin();
+        syncs.begin(coveredRows);
         cuts.configured();
         operations.resume();
         onMetadata();

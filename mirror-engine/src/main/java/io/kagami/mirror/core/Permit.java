@@ -33,6 +33,8 @@ public enum Permit {
     RECOPYING("recopying"),
     /** A failover goes to the mirror's consistent cut. It is stored from format version 8. */
     CONSISTENT("consistent"),
+    /** A failover leaves the groups at their latest synced offsets. It is stored from format version 8. */
+    LATEST_OFFSETS("latest-offsets"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 

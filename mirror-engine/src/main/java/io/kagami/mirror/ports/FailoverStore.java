@@ -14,7 +14,8 @@ public interface FailoverStore {
 
     /** The codes are stored. */
     enum Table {
-        CUT(0);
+        CUT(0),
+        COVERED(1);
 
         private final int code;
 

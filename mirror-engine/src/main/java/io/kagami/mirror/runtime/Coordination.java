@@ -6,9 +6,11 @@ import io.kagami.mirror.coordinator.MirrorCoordinator;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.OpenRequests;
+import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.ConfigSync;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -34,10 +36,11 @@ final class Coordination {
     void begin() {
         mirror.whenDone(
                 mirror.synced().load(mirror.name()).thenCompose(loaded -> mirror.lags()
-                        .loadLag(mirror.name())),
-                storedLag -> {
+                        .loadLag(mirror.name())
+                        .thenCombine(mirror.failovers().load(mirror.name(), Table.COVERED), Map::entry)),
+                stored -> {
                     running = true;
-                    coordinator.begin(storedLag);
+                    coordinator.begin(stored.getKey(), stored.getValue());
                 },
                 failure -> {
                     loadFailure = failure;

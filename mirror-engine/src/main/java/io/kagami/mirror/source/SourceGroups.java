@@ -25,6 +25,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -111,6 +112,8 @@ public final class SourceGroups {
 
     private final Map<String, Unsupported> unsupported = new HashMap<>();
     private boolean complete = true;
+    /** Null if the read has its own connections. */
+    private SourceConnections kept;
 
     public SourceGroups(SourceCluster source, MirrorExecutor executor, Query query, Reader reader) {
         this.source = source;
@@ -126,6 +129,12 @@ public final class SourceGroups {
 
     /** Reads only the known groups. */
     public void readKnown() {
+        readKnown(null);
+    }
+
+    /** @param over connections that stay open; null to use new ones */
+    public void readKnown(SourceConnections over) {
+        kept = over;
         connectAll(this::readMissing);
     }
 
@@ -148,16 +157,19 @@ public final class SourceGroups {
     }
 
     private void connect(Node node, Runnable next) {
-        source.connect(
-                node.id(),
-                connection -> {
-                    connections.put(node.id(), connection);
-                    next.run();
-                },
-                failure -> {
-                    notListed(node.id(), Texts.reason(failure));
-                    next.run();
-                });
+        Consumer<Connection> connected = connection -> {
+            connections.put(node.id(), connection);
+            next.run();
+        };
+        Consumer<Throwable> failed = failure -> {
+            notListed(node.id(), Texts.reason(failure));
+            next.run();
+        };
+        if (kept == null) {
+            source.connect(node.id(), connected, failed);
+        } else {
+            executor.onComplete(kept.to(node.id()), connected, failed);
+        }
     }
 
     private void notListed(int node, String reason) {
@@ -210,7 +222,9 @@ public final class SourceGroups {
         missing.addAll(unresolved(expected));
         Windows.run(
                 List.copyOf(connections.values()), 1, (connection, next) -> fetch(connection, missing, next), () -> {
-                    connections.values().forEach(Connection::close);
+                    if (kept == null) {
+                        connections.values().forEach(Connection::close);
+                    }
                     List<String> left = unresolved(expected);
                     if (!left.isEmpty()) {
                         problem("no coordinator on the source returned the offsets of group "

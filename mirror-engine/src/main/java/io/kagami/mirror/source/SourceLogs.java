@@ -2,7 +2,6 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.admin.OffsetQuery;
@@ -64,35 +63,12 @@ public final class SourceLogs {
 
     private final SourceCluster source;
     private final Flow flow;
-    private final Map<Integer, Connection> connections = new HashMap<>();
-    private boolean closed;
+    private final SourceConnections connections;
 
     public SourceLogs(MirrorContext mirror, SourceCluster source) {
         this.source = source;
+        this.connections = new SourceConnections(source);
         this.flow = new Flow(mirror.executor());
-    }
-
-    /** The cluster ID is checked before each new connection. */
-    private CompletableFuture<Connection> connection(int broker) {
-        Connection known = connections.get(broker);
-        if (known != null && known.open()) {
-            return CompletableFuture.completedFuture(known);
-        }
-        return Stages.of(result -> source.metadata(
-                List.of(),
-                checked -> source.connect(
-                        broker,
-                        connection -> result.complete(register(broker, connection)),
-                        result::completeExceptionally),
-                result::completeExceptionally));
-    }
-
-    private Connection register(int broker, Connection connection) {
-        Connection replaced = closed ? connection : connections.put(broker, connection);
-        if (replaced != null) {
-            replaced.close();
-        }
-        return connection;
     }
 
     private int leader(At at) {
@@ -107,7 +83,7 @@ public final class SourceLogs {
                 .map(led -> led.getKey() < 0
                         ? CompletableFuture.failedFuture(
                                 new Unreadable(led.getValue().iterator().next(), Errors.LEADER_NOT_AVAILABLE))
-                        : connection(led.getKey()).thenCompose(connection -> work.apply(connection, led.getValue())))
+                        : connections.to(led.getKey()).thenCompose(connection -> work.apply(connection, led.getValue())))
                 .toArray(CompletableFuture<?>[]::new));
     }
 
@@ -211,7 +187,6 @@ public final class SourceLogs {
     }
 
     public void close() {
-        closed = true;
-        connections.values().forEach(Connection::close);
+        connections.close();
     }
 }

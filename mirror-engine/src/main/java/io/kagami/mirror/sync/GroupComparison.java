@@ -47,6 +47,7 @@ public final class GroupComparison {
      * @param last null if no offset was read from the source
      * @param difference null if there is none, or if the group is not selected
      * @param atLogStart whether an offset that differs from the source's is not above the destination's log start offset
+     * @param moved whether the offset is the group's own progress on the destination
      */
     public record Row(
             String group,
@@ -55,7 +56,8 @@ public final class GroupComparison {
             SyncedOffset last,
             long ageMs,
             GroupDifference difference,
-            boolean atLogStart) {
+            boolean atLogStart,
+            boolean moved) {
         /** A sync raises an offset whose records were deleted to the log start offset, which is no fault of the copy. */
         boolean isExpected() {
             return difference.isExpected() || (difference == GroupDifference.AHEAD && atLogStart);
@@ -65,10 +67,12 @@ public final class GroupComparison {
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
     private final SyncedGroups synced;
+    private final CoveredOffsets covered;
     private final Map<String, List<Row>> differing = new HashMap<>();
     private final Map<String, String> failures = new HashMap<>();
 
-    GroupComparison(MirrorContext mirror, PartitionLeaders leaders, SyncedGroups synced) {
+    GroupComparison(MirrorContext mirror, PartitionLeaders leaders, SyncedGroups synced, CoveredOffsets covered) {
+        this.covered = covered;
         this.leaders = leaders;
         this.mirror = mirror;
         this.synced = synced;
@@ -168,14 +172,24 @@ public final class GroupComparison {
                     difference = GroupDifference.ofForwarded(
                             last, offset, standing.subscribed().contains(at.topic()));
                 }
+                long ageMs = synced.ageMs(key);
+                if ((difference == GroupDifference.BEHIND || difference == GroupDifference.CLAMPED)
+                        && covered.target(at.topic(), key)
+                                .filter(target -> offset >= target.offset())
+                                .isPresent()) {
+                    // The failover has set the group back.
+                    difference = null;
+                    ageMs = mirror.cluster().topic(at.topic()).flatMap(covered::ageMs).orElse(-1L);
+                }
                 boolean named = difference != null && selected;
                 if (offset >= 0 || named) {
-                    boolean atLogStart = Optional.ofNullable(statuses.get(at))
+                    long startOffset = Optional.ofNullable(statuses.get(at))
                             .flatMap(PartitionStatus::log)
-                            .filter(log -> offset <= log.startOffset())
-                            .isPresent();
-                    rows.add(
-                            new Row(group, at, offset, last, synced.ageMs(key), named ? difference : null, atLogStart));
+                            .map(log -> log.startOffset())
+                            .orElse(Long.MIN_VALUE);
+                    boolean moved = last != null && GroupRules.hasMoved(last, offset, standing.subscribed().contains(at.topic()), startOffset);
+                    rows.add(new Row(
+                            group, at, offset, last, ageMs, named ? difference : null, offset <= startOffset, moved));
                 }
             }
         });

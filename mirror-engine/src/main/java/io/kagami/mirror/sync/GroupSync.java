@@ -19,6 +19,7 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceConnections;
 import io.kagami.mirror.source.SourceFaults;
 import io.kagami.mirror.source.SourceGroups;
 import io.kagami.mirror.source.SourceGroups.Offsets;
@@ -62,8 +63,11 @@ final class GroupSync {
     private final RefusedGroups refused;
     private final OffsetExpiry expiry;
     private final SourceCommits sourceCommits;
+    private final Coverage coverage;
     /** By topic, when the last round began that synced all its offsets. It has only this coordinator's rounds. */
     private final Map<String, Long> syncedAtMs = new HashMap<>();
+    /** By topic, when the last round of all groups began that synced all its offsets, unless a triggered round has failed since. */
+    private final Map<String, Long> completeAtMs = new HashMap<>();
     /** Whether the last round that covered a topic did so without an error. */
     private final Map<String, Boolean> succeeded = new HashMap<>();
 
@@ -78,10 +82,18 @@ final class GroupSync {
         Optional<String> of(String group, Set<String> subscribed);
     }
 
+    /**
+     * Says that no other groups than the given ones have committed in this time, apart from those of earlier triggers.
+     *
+     * @param sinceMs on the monotonic clock
+     */
+    record Trigger(long sinceMs, long untilMs, SourceConnections connections) {}
+
     /** One offset that was read from the source. */
     private record Item(SyncedOffsets.Key key, At at, There source) {}
 
-    GroupSync(MirrorContext mirror, SourceCluster source, SyncedGroups synced, PartitionLeaders leaders) {
+    GroupSync(MirrorContext mirror, SourceCluster source, SyncedGroups synced, PartitionLeaders leaders, Coverage coverage) {
+        this.coverage = coverage;
         this.mirror = mirror;
         this.source = source;
         this.synced = synced;
@@ -117,8 +129,10 @@ final class GroupSync {
     void round(boolean stable, Done done) {
         enqueue(
                 null,
+                null,
                 stable,
                 round -> round.report(outcome -> {
+                    coverage.onSynced(syncedAtMs, true);
                     next();
                     done.with(outcome);
                 }));
@@ -126,10 +140,37 @@ final class GroupSync {
 
     /** Syncs these groups. It does not count as a sync of any topic. */
     void only(Set<String> groups, boolean stable, Consumer<Obstacles> done) {
-        enqueue(groups, stable, round -> {
+        enqueue(groups, null, stable, round -> {
+            coverage.onSynced(syncedAtMs, false);
             next();
             round.findOutOfRange(() -> done.accept(round::obstacle));
         });
+    }
+
+    /**
+     * Syncs the groups that have committed. That counts as a sync of the topics that have had a complete one since the trigger's start.
+     *
+     * @param done gets whether a topic now needs another complete round
+     */
+    void triggered(Set<String> groups, Trigger trigger, Consumer<Boolean> done) {
+        Consumer<GroupProblems> ended = problems -> {
+            boolean missed = completeAtMs
+                    .keySet()
+                    .removeIf(topic -> !problems.of(List.of(topic)).isEmpty());
+            completeAtMs.forEach((topic, atMs) -> {
+                if (atMs >= trigger.sinceMs()) {
+                    syncedAtMs.merge(topic, trigger.untilMs(), Math::max);
+                }
+            });
+            coverage.onSynced(syncedAtMs, false);
+            next();
+            done.accept(missed);
+        };
+        if (groups.isEmpty()) {
+            enqueue(() -> ended.accept(new GroupProblems()));
+        } else {
+            enqueue(groups, trigger, false, round -> ended.accept(round.problems));
+        }
     }
 
     /** Stores offsets between two rounds, because a running round would replace them with its own. */
@@ -144,9 +185,9 @@ final class GroupSync {
         }));
     }
 
-    private void enqueue(Set<String> only, boolean stable, Consumer<Round> ended) {
+    private void enqueue(Set<String> only, Trigger trigger, boolean stable, Consumer<Round> ended) {
         enqueue(() ->
-                leaders.statuses(mirror.topicNames(), statuses -> new Round(only, ended).start(statuses, stable)));
+                leaders.statuses(mirror.topicNames(), statuses -> new Round(only, trigger, ended).start(statuses, stable)));
     }
 
     private void enqueue(Runnable round) {
@@ -209,17 +250,22 @@ final class GroupSync {
         sourceCommits.retain(topics);
         succeeded.keySet().retainAll(topics);
         syncedAtMs.keySet().retainAll(topics);
+        completeAtMs.keySet().retainAll(topics);
     }
 
     void forget(String topic) {
         sourceCommits.forget(topic);
         succeeded.remove(topic);
         syncedAtMs.remove(topic);
+        completeAtMs.remove(topic);
     }
 
     private final class Round implements SourceGroups.Reader {
         /** Null for all selected groups. */
         private final Set<String> only;
+
+        /** Null unless commits on the source have caused the round. */
+        private final Trigger trigger;
 
         private final Consumer<Round> ended;
         /** For each group of {@link #only} that was read, the partitions for which the destination lacks the source's offset. */
@@ -258,7 +304,8 @@ final class GroupSync {
         private int offsetCount;
         private boolean complete;
 
-        Round(Set<String> only, Consumer<Round> ended) {
+        Round(Set<String> only, Trigger trigger, Consumer<Round> ended) {
+            this.trigger = trigger;
             this.only = only;
             this.ended = ended;
         }
@@ -297,7 +344,7 @@ final class GroupSync {
                                 mirror.executor(),
                                 new SourceGroups.Query(selected, admitted, List.of(), mirrored, stable),
                                 this)
-                        .readKnown();
+                        .readKnown(trigger == null ? null : trigger.connections());
                 return;
             }
             known.keySet().removeIf(group -> !selected.matches(group));
@@ -347,6 +394,9 @@ final class GroupSync {
 
         @Override
         public void onDenied(String group) {
+            if (trigger != null && !known.containsKey(group)) {
+                return; // No listing shows this group, so it is not synced.
+            }
             denied.add(group);
             Notice missing = SourceFaults.missingAcl(AclOperation.DESCRIBE, "group", List.of(group));
             String text = missing.text() + ", or add the group to groups.exclude";
@@ -396,7 +446,10 @@ final class GroupSync {
                     inexact.get(group).addAll(offsets.errors().keySet());
                 }
                 offsets.errors().forEach((at, error) -> onError(group, at, error));
-                offsets.committed().forEach((at, value) -> items.add(new Item(key(group, at), at, value)));
+                offsets.committed().forEach((at, value) -> {
+                    items.add(new Item(key(group, at), at, value));
+                    coverage.onRead(key(group, at), value);
+                });
                 if (!offsets.errors().isEmpty()
                         || offsets.committed().keySet().stream().anyMatch(at -> synced.isAbsent(key(group, at)))) {
                     appeared.add(group);
@@ -733,7 +786,8 @@ final class GroupSync {
             for (String topic : topics.keySet()) {
                 succeeded.put(topic, !problems.hasFailed(topic));
                 if (problems.of(List.of(topic)).isEmpty()) {
-                    syncedAtMs.put(topic, startedAtMs);
+                    syncedAtMs.merge(topic, startedAtMs, Math::max);
+                    completeAtMs.put(topic, startedAtMs);
                     sourceCommits.onSynced(topic, startedAtMs);
                 }
             }

@@ -9,6 +9,7 @@ import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.protocol.status.Notice;
@@ -22,20 +23,27 @@ import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Brings synced offsets into the log's range and flushes them before a stopping partition becomes writable. It does not need the source. A failure
- * is reported in the receipt and does not block the failover. Used on the mirror's loop only.
+ * Brings synced offsets into the log's range, sets them back to the covered round and flushes them before a stopping partition becomes writable. It does
+ * not need the source. A lasting failure is reported in the receipt and does not block the failover. Used on the mirror's loop only.
  */
 final class OffsetClamp {
-    private record Request(List<FinalLog> logs, Runnable done) {}
+    /** How long a failover retries to set offsets back. It covers the election of a group coordinator. */
+    private static final long PATIENCE_MS = 15_000;
+
+    private static final long RETRY_MS = 500;
+
+    private record Request(List<FinalLog> logs, long deadlineMs, Runnable done) {}
 
     private final MirrorContext mirror;
     private final PartitionLeaders leaders;
     private final SyncedGroups synced;
+    private final CoveredOffsets covered;
     private final List<Request> waiting = new ArrayList<>();
     private final Map<String, String> failures = new HashMap<>();
     private boolean running;
 
-    OffsetClamp(MirrorContext mirror, PartitionLeaders leaders, SyncedGroups synced) {
+    OffsetClamp(MirrorContext mirror, PartitionLeaders leaders, SyncedGroups synced, CoveredOffsets covered) {
+        this.covered = covered;
         this.leaders = leaders;
         this.mirror = mirror;
         this.synced = synced;
@@ -48,7 +56,11 @@ final class OffsetClamp {
             done.run();
             return;
         }
-        waiting.add(new Request(withGroups, done));
+        add(new Request(withGroups, mirror.executor().elapsedMs() + PATIENCE_MS, done));
+    }
+
+    private void add(Request request) {
+        waiting.add(request);
         mirror.executor().post(this::next);
     }
 
@@ -67,13 +79,31 @@ final class OffsetClamp {
             logs.computeIfAbsent(log.at(), at -> new ArrayList<>()).add(log);
             topics.put(log.id().topic(), log.id().topicId());
         });
+        // For each log, the offsets that have yet to go back.
+        Map<FinalLog, Integer> unset = new HashMap<>();
+        Map<String, String> reasons = new HashMap<>();
         Runnable done = () -> {
             running = false;
-            requests.forEach(request -> request.done().run());
+            for (Request request : requests) {
+                if (mirror.executor().elapsedMs() < request.deadlineMs()
+                        && request.logs().stream().anyMatch(log -> unset.getOrDefault(log, 0) > 0)) {
+                    mirror.executor().after(RETRY_MS, () -> add(request));
+                } else {
+                    request.logs().stream()
+                            .map(log -> log.id().topic())
+                            .filter(reasons::containsKey)
+                            .forEach(topic -> failures.put(topic, reasons.get(topic)));
+                    request.done().run();
+                }
+            }
             next();
         };
         Consumer<Throwable> failed = failure -> {
-            topics.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
+            topics.keySet().forEach(topic -> reasons.put(topic, Texts.reason(failure)));
+            logs.values().stream()
+                    .flatMap(List::stream)
+                    .filter(log -> covered.goesBack(log.id().topic()))
+                    .forEach(log -> unset.put(log, 1));
             done.run();
         };
         mirror.onLoop(
@@ -86,27 +116,29 @@ final class OffsetClamp {
                         for (FinalLog log : logs.getOrDefault(new At(topic, key.partition()), List.of())) {
                             decide(
                                     log,
-                                    key.group(),
+                                    key,
                                     selected.computeIfAbsent(
                                             key.group(), mirror.config().syncs().groups()::matches),
                                     groups.getOrDefault(key.group(), Standing.NONE),
                                     last,
-                                    commits);
+                                    commits,
+                                    unset);
                         }
                     }));
                     commits.run(
-                            failures::put, () -> mirror.onLoop(mirror.groups().flush(), flushed -> done.run(), failed));
+                            reasons::put, () -> mirror.onLoop(mirror.groups().flush(), flushed -> done.run(), failed));
                 },
                 failed);
     }
 
     private void decide(
             FinalLog part,
-            String group,
+            SyncedOffsets.Key key,
             boolean selected,
             Standing standing,
             SyncedOffset last,
-            OffsetCommits commits) {
+            OffsetCommits commits,
+            Map<FinalLog, Integer> unset) {
         Committed current = standing.offsets().get(part.at());
         if (current == null) {
             return;
@@ -118,11 +150,22 @@ final class OffsetClamp {
         }
         boolean follows = !standing.subscribed().contains(part.id().topic()) && !part.neverAligned() && selected;
         long offset = GroupRules.atStop(last, current.offset(), follows, part.mirroredEnd(), log);
-        if (offset != current.offset()) {
-            There original = new There(current.offset(), current.leaderEpoch(), current.metadata());
-            // If a client commits in the meantime, its offset stays.
+        There back = covered.target(part.id().topic(), key)
+                .filter(target -> follows
+                        && log.clamp(target.offset()) < offset
+                        && !GroupRules.hasMoved(last, current.offset(), false, log.startOffset()))
+                .orElse(null);
+        // If a client commits in the meantime, its offset stays.
+        if (back != null && log.clamp(back.offset()) != current.offset()) {
+            unset.merge(part, 1, Integer::sum);
             commits.add(
-                    group,
+                    key.group(),
+                    new FencedOffset(part.id(), part.action(), current.offset(), log.clamp(back.offset()), back, false),
+                    applied -> unset.merge(part, applied ? -1 : 0, Integer::sum));
+        } else if (back == null && offset != current.offset()) {
+            There original = new There(current.offset(), current.leaderEpoch(), current.metadata());
+            commits.add(
+                    key.group(),
                     new FencedOffset(part.id(), part.action(), current.offset(), offset, original, true),
                     applied -> {});
         }

@@ -14,6 +14,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceConnections;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
@@ -22,18 +23,19 @@ import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
@@ -51,6 +53,10 @@ public final class Syncs {
     private final GroupComparison comparison;
     private final ReceiptOffsets receiptOffsets;
     private final OffsetClamp clamp;
+    private final SourceCluster source;
+    private final CoveredStore coveredStore;
+    private final Coverage coverage;
+    private final CoveredOffsets covered;
     private final GroupMoves moves;
     private final GroupsAtStop groupsAtStop;
     private final GroupsOnSource onSource;
@@ -63,16 +69,21 @@ public final class Syncs {
     private long comparisons;
     private int drainsWaiting;
 
-    public Syncs(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, ConfigSync configSync) {
+    /** @param clock the mirror's, which continues from one coordinator to the next */
+    public Syncs(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, ConfigSync configSync, LongSupplier clock) {
+        this.source = source;
         this.configSync = configSync;
         this.configs = configSync.timer();
         this.mirror = mirror;
         this.leaders = leaders;
         this.acls = new AclSync(mirror, source);
         this.synced = new SyncedGroups(mirror);
-        this.groupSync = new GroupSync(mirror, source, synced, leaders);
+        this.coveredStore = new CoveredStore(mirror);
+        this.coverage = new Coverage(mirror, source, leaders, synced, coveredStore, clock);
+        this.covered = new CoveredOffsets(mirror, synced, coveredStore, coverage, clock);
+        this.groupSync = new GroupSync(mirror, source, synced, leaders, coverage);
         this.groupConfigs = new GroupConfigSync(mirror, source, synced);
-        this.comparison = new GroupComparison(mirror, leaders, synced);
+        this.comparison = new GroupComparison(mirror, leaders, synced, covered);
 
         Changelogs changelogs = new Changelogs(mirror, source, leaders, synced);
         this.moves = new GroupMoves(mirror, source, groupSync, synced, changelogs);
@@ -81,7 +92,7 @@ public final class Syncs {
                 (topics, done) -> groupsAtStop.prepareReceipts(
                         topics.stream().map(LocalTopic::name).toList(), () -> comparison.compare(topics, done)),
                 mirror.executor()::post);
-        this.clamp = new OffsetClamp(mirror, leaders, synced);
+        this.clamp = new OffsetClamp(mirror, leaders, synced, covered);
         this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
         this.onSource = new GroupsOnSource(mirror, source, synced, groupSync.sourceCommits(), moves, groups::soon);
         this.failoverChanges = new FailoverChanges(mirror, leaders, synced, configSync, groupSync, groups);
@@ -131,18 +142,21 @@ public final class Syncs {
     }
 
     /**
-     * The age of the topics' oldest group offsets; -1 if it is unknown, null if there is no topic or no group is selected.
+     * The age of the topic's latest synced offsets; -1 if it is unknown.
      *
      * @param earlierAgeMs for a topic that this coordinator has not synced
      */
-    public Long offsetsAgeMs(Collection<String> topics, ToLongFunction<String> earlierAgeMs) {
-        if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
-            return null;
-        }
-        LongSummaryStatistics ages = topics.stream()
-                .mapToLong(topic -> awaitsOffsets(topic) ? earlierAgeMs.applyAsLong(topic) : groupSync.ageMs(topic))
-                .summaryStatistics();
-        return ages.getMin() < 0 ? -1 : ages.getMax();
+    public long offsetsAgeMs(String topic, ToLongFunction<String> earlierAgeMs) {
+        return awaitsOffsets(topic) ? earlierAgeMs.applyAsLong(topic) : groupSync.ageMs(topic);
+    }
+
+    public CoveredOffsets covered() {
+        return covered;
+    }
+
+    /** The caller must close it when it stops following the source's commits. */
+    public CommitTail newCommitTail() {
+        return new CommitTail(mirror, groupSync, new SourceConnections(source), groups::soon);
     }
 
     /** By topic, when this coordinator last synced all its offsets, on the monotonic clock. */
@@ -172,6 +186,7 @@ public final class Syncs {
     public void receiptWritten(String topic) {
         comparison.forget(topic);
         clamp.forget(topic);
+        covered.onReceipt(topic);
         groupsAtStop.forget(topic);
         groupSync.forget(topic);
     }
@@ -181,9 +196,9 @@ public final class Syncs {
         return Stages.of(stored -> synced.store(offsets, stored::completeExceptionally, () -> stored.complete(null)));
     }
 
-    /** Brings the synced offsets of stopping partitions into the ranges of their logs. */
+    /** Brings the synced offsets of stopping partitions into the ranges of their logs, and back to the covered round. */
     public void clampOffsets(List<FinalLog> logs, Runnable done) {
-        clamp.clamp(logs, done);
+        covered.beforeWritable(logs).thenRun(() -> clamp.clamp(logs, done));
     }
 
     /** See {@link CutOffsetReset}. */
@@ -228,7 +243,10 @@ public final class Syncs {
         acls.timer().soon();
     }
 
-    public void begin() {
+    /** @param coveredRows as earlier coordinators have stored them */
+    public void begin(Map<String, ByteBuffer> coveredRows) {
+        coveredStore.load(coveredRows);
+        coverage.poll();
         configSync.coordinate(true);
         configs.begin();
         groupSync.load();

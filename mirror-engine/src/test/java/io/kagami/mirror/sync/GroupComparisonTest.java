@@ -81,7 +81,9 @@ class GroupComparisonTest {
                         null),
                 null);
         PartitionLeaders leaders = new PartitionLeaders(mirror, null);
-        return new ReceiptOffsets(new GroupComparison(mirror, leaders, new SyncedGroups(mirror))::compare, tasks::add);
+        SyncedGroups synced = new SyncedGroups(mirror);
+        CoveredOffsets covered = new CoveredOffsets(mirror, synced, new CoveredStore(mirror), null, () -> 0);
+        return new ReceiptOffsets(new GroupComparison(mirror, leaders, synced, covered)::compare, tasks::add);
     }
 
     private List<GroupComparison.Row> read(ReceiptOffsets offsets) {

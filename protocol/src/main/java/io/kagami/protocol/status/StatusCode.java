@@ -240,6 +240,10 @@ public enum StatusCode {
     OFFSETS_OUTDATED("group offsets may be out of date: their last sync failed"),
     OFFSETS_NOT_SYNCED(
             "group offsets may be out of date: they were not synced by the current coordinator since the topic was started"),
+    OFFSETS_GO_BACK(
+            "the groups of these topics go back to offsets whose output is mirrored, unless you add --latest-offsets: {names}"),
+    PARTITIONS_NOT_COVERED("groups may skip work whose output is missing from these partitions: {partitions}"),
+    GROUPS_NOT_COVERED("these groups may skip work, because their output is not known to be mirrored: {groups}"),
     OFFSETS_NOT_CLAMPED("group offsets may be out of range: {reason}"),
 
     // ACL sync

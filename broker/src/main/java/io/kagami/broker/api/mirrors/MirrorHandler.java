@@ -149,7 +149,17 @@ public final class MirrorHandler {
                 Permit.FORCE,
                 Permit.DRAIN,
                 Permit.DRY_RUN,
+                Permit.LATEST_OFFSETS,
                 Permit.CONSISTENT);
+        if (permits.contains(Permit.LATEST_OFFSETS)) {
+            require(
+                    !permits.contains(Permit.CONSISTENT),
+                    "A consistent failover takes the group offsets from its cut. Omit --latest-offsets or --consistent.");
+            // A drain ends at the latest offsets anyway, and so does any stop until all nodes can read the permit.
+            if (permits.contains(Permit.DRAIN) || !cluster.image().brokers().hasFormat8()) {
+                permits.remove(Permit.LATEST_OFFSETS);
+            }
+        }
         if (permits.contains(Permit.CONSISTENT)) {
             require(!permits.contains(Permit.DRAIN), "A drain loses nothing, so it takes no option consistent.");
             if (!cluster.image().brokers().hasFormat8()) {

@@ -194,10 +194,10 @@ public final class MirrorAudit implements Handler {
         results.forEach(topic -> topics.put(topic.topic(), MirrorError.nameOf(topic.errorCode())));
         Map<String, Object> details = result(command.mirror(), outcome.errorCode());
         List<String> options =
-                command.options().stream().distinct().limit(OPTIONS_MAX).toList();
+                command.allOptions().stream().distinct().limit(OPTIONS_MAX).toList();
         details.putAll(Map.of("topics", topics, "options", options));
         int omitted =
-                outcome.topics().size() - results.size() + command.options().size() - options.size();
+                outcome.topics().size() - results.size() + command.allOptions().size() - options.size();
         if (omitted > 0) {
             details.put(OMITTED, omitted);
         }

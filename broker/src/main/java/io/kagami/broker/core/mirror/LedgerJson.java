@@ -134,6 +134,9 @@ public final class LedgerJson {
         if (receipt.offsetsAgeMs() != null) {
             map.put("offsetsAgeMs", receipt.offsetsAgeMs());
         }
+        if (!receipt.maySkip().isEmpty()) {
+            map.put("maySkip", receipt.maySkip());
+        }
         if (!receipt.differences().isEmpty()) {
             map.put("differences", receipt.differences());
         }
@@ -252,7 +255,8 @@ public final class LedgerJson {
                         in.has("handover") && in.flag("handover"),
                         in.has("cut")
                                 ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
-                                : null));
+                                : null,
+                        in.texts("maySkip")));
     }
 
     private static PartitionReceipt readPartition(Fields in) {

@@ -84,6 +84,7 @@ public abstract class PreviewedAction extends TopicsAction {
                         "--timeout",
                         "--off",
                         "--force",
+                        "--latest-offsets",
                         "--recreate",
                         "--accept-config",
                         "--truncate-local",

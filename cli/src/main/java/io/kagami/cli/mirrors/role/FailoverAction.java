@@ -2,6 +2,7 @@ package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.view.Screen;
+import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +34,12 @@ public final class FailoverAction extends StopAction {
                     "Go back to the mirror's consistent cut, so that exactly-once applications stay exact. Needs failover.consistent=true and all topics.")
     private boolean consistent;
 
+    @Option(
+            names = "--latest-offsets",
+            description =
+                    "Leave the groups at their latest synced offsets. They repeat less, but can skip work whose output is not mirrored.")
+    private boolean latestOffsets;
+
     public FailoverAction(Screen screen, Clusters clusters) {
         super(screen, clusters, false);
     }
@@ -47,6 +54,11 @@ public final class FailoverAction extends StopAction {
             options.add("consistent");
         }
         return options;
+    }
+
+    @Override
+    protected MirrorTopicsRequest request(List<String> options) {
+        return latestOffsets ? super.request(options).withLatestOffsets() : super.request(options);
     }
 
     @Override

@@ -181,7 +181,7 @@ final class CutKeeper {
         return Stages.<Void>of(done -> source.mirrors().refresh(() -> done.complete(null)))
                 .thenCompose(refreshed -> CutScope.read(mirror, source))
                 .thenCompose(scope -> {
-                    CutSession next = new CutSession(mirror, source, leaders, scope);
+                    CutSession next = new CutSession(mirror, source, leaders, syncs.newCommitTail(), scope);
                     partitions = scope.mirroredPartitions().size();
                     return next.start(syncs.groupsOf(scope.topics().stream()
                                     .map(CutScope.Topic::name)

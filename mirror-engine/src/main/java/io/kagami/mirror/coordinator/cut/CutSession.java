@@ -20,6 +20,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceLogs;
 import io.kagami.mirror.source.SourceLogs.Offset;
+import io.kagami.mirror.sync.CommitTail;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.OffsetQuery;
@@ -61,6 +62,7 @@ final class CutSession {
     private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final Flow flow;
+    private final CommitTail commits;
     private final CutScope scope;
     private final SourceLogs sourceLogs;
     private final CutTracker tracker;
@@ -72,11 +74,12 @@ final class CutSession {
     /** Why the current round could not read all of the source, or null. */
     private Throwable readFailure;
 
-    CutSession(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, CutScope scope) {
+    CutSession(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, CommitTail commits, CutScope scope) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
         this.flow = new Flow(mirror.executor());
+        this.commits = commits;
         this.scope = scope;
         this.sourceLogs = new SourceLogs(mirror, source);
         this.logs = Stream.concat(scope.mirroredPartitions().stream(), scope.offsets().all().stream())
@@ -132,9 +135,10 @@ final class CutSession {
      */
     CompletableFuture<Optional<Throwable>> round(BiConsumer<MirrorPartition, Cuts> scanned) {
         readFailure = null;
-        return tolerate(readEnds().thenAccept(tracker::onEnds))
+        CompletableFuture<SourceEnds> ends = readEnds();
+        return tolerate(ends.thenAccept(tracker::onEnds))
                 .thenCompose(read -> flow.delay(SETTLE_MS))
-                .thenCompose(settled -> CompletableFuture.allOf(tolerate(readOffsets()), scan(scanned)))
+                .thenCompose(settled -> CompletableFuture.allOf(tolerate(readOffsets().thenRun(() -> ends.thenAccept(this::onOffsetsRead))), scan(scanned)))
                 .thenCompose(read -> tolerate(readStates()))
                 .thenCompose(commitsKnown -> {
                     require(tracker.advance(commitsKnown));
@@ -247,6 +251,14 @@ final class CutSession {
                 (at, from, batches) -> decode(at, from, batches, batch -> onOffsets(at, batch)));
     }
 
+    /** A new leader's fetch response can have an outdated high watermark, so only the listed end offsets show that no commit is missing. */
+    private void onOffsetsRead(SourceEnds ends) {
+        if (offsetsPositions.entrySet().stream()
+                .allMatch(each -> each.getValue() >= ends.ends().get(each.getKey()).offset())) {
+            commits.onRead(ends.readAtMs());
+        }
+    }
+
     private void onOffsets(At at, BatchView batch) {
         SortedMap<Long, OffsetRecord> records = new TreeMap<>();
         if (!batch.control()) {
@@ -257,6 +269,7 @@ final class CutSession {
         Piece piece = PieceScan.pieceOf(batch.bytes(), 0, ControlRecord.of(batch.bytes(), 0))
                 .orElse(null);
         tracker.onOffsets(at, batch.lastOffset() + 1, piece, records);
+        commits.onBatch(at, piece, records.values());
     }
 
     /** The ends come from ListOffsets, because a new leader's fetch responses can have an outdated high watermark. */
@@ -319,5 +332,6 @@ final class CutSession {
 
     void close() {
         sourceLogs.close();
+        commits.close();
     }
 }

@@ -42,7 +42,8 @@ public final class LagMemory {
         stored.samples().forEach((id, sample) -> samples.put(id, sample.resolve(stored.clock())));
     }
 
-    long nowMs() {
+    /** The time on the {@link LagClock}. */
+    public long nowMs() {
         return originMs + mirror.executor().elapsedMs();
     }
 

@@ -162,6 +162,7 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                 groups.omitted(),
                 null,
                 true,
-                null);
+                null,
+                List.of());
     }
 }

@@ -97,6 +97,10 @@ public final class PendingStop {
         return request.permits().contains(Permit.CONSISTENT);
     }
 
+    boolean keepsLatestOffsets() {
+        return request.permits().contains(Permit.LATEST_OFFSETS);
+    }
+
     /** A consistent failover takes all its topics or none. */
     void refuse(List<LocalTopic> topics, Notice cause) {
         topics.forEach(topic -> add(TopicResults.invalidState(topic.name(), cause)));

@@ -38,14 +38,17 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -283,6 +286,7 @@ public final class Receipts {
                                 figures,
                                 starts,
                                 groups,
+                                syncs.covered().risks(topic, offsets),
                                 defects.differences(topic.name(), statuses)),
                         groups.bytes() + topic.partitions() * PARTITION_BYTES));
                 if (queued.size() == 1) {
@@ -367,6 +371,7 @@ public final class Receipts {
             Map<MirrorPartition, StopFigures> figures,
             StartOffsets starts,
             ReceiptGroups groups,
+            List<Notice> risks,
             List<String> defects) {
         long stoppedAtMs = stoppedAtMs(all);
         Optional<Receipt.Cut> cut = cuts.reached(topic, stoppedAtMs);
@@ -422,11 +427,15 @@ public final class Receipts {
                 topic.role().lastStop().forced(),
                 partitions,
                 groups.rows(),
-                differences(topic, starts, defects, notice -> cut.isEmpty() || !concernsSyncedOffsets(notice)),
+                Stream.concat(
+                                differences(topic, starts, defects, notice -> cut.isEmpty() || !concernsSyncedOffsets(notice)).stream(),
+                                risks.stream().map(Notice::text))
+                        .toList(),
                 groups.omitted(),
                 cut.isPresent() ? Long.valueOf(cut.get().ageMs()) : offsetsAgeMs(List.of(topic)),
                 false,
-                cut.orElse(null));
+                cut.orElse(null),
+                risks.stream().map(Notice::code).toList());
     }
 
     /** A consistent failover takes the offsets from its cut instead. */
@@ -449,8 +458,24 @@ public final class Receipts {
                 .orElseGet(mirror.executor()::nowMs);
     }
 
+    /** The age of the oldest offsets that the topics' groups get in a failover; -1 if it is unknown, null if there is no topic or no group is selected. */
     public Long offsetsAgeMs(List<LocalTopic> topics) {
-        return syncs.offsetsAgeMs(topics.stream().map(LocalTopic::name).toList(), lags::offsetsAgeMs);
+        return offsetsAgeMs(topics, syncs.covered()::ageMs);
+    }
+
+    /** @param coveredAgeMs empty if the topic's groups keep their latest offsets */
+    Long offsetsAgeMs(List<LocalTopic> topics, Function<LocalTopic, Optional<Long>> coveredAgeMs) {
+        if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
+            return null;
+        }
+        LongSummaryStatistics ages = topics.stream()
+                .mapToLong(topic -> coveredAgeMs.apply(topic).orElseGet(() -> syncAgeMs(topic.name())))
+                .summaryStatistics();
+        return ages.getMin() < 0 ? -1 : ages.getMax();
+    }
+
+    long syncAgeMs(String topic) {
+        return syncs.offsetsAgeMs(topic, lags::offsetsAgeMs);
     }
 
     /** Adds what earlier leaders and coordinators have measured, as a receipt would. */

@@ -157,8 +157,13 @@ public final class StopCommands {
                         }),
                         recorded -> {},
                         stop.operation()::fail);
-            } else {
+            } else if (stop.drains() || topics.isEmpty()) {
                 record(stop, topics);
+            } else {
+                mirror.whenDone(
+                        syncs.covered().choose(admitted, stop.keepsLatestOffsets(), receipts::syncAgeMs),
+                        chosen -> record(stop, topics),
+                        stop.operation()::fail);
             }
         });
     }

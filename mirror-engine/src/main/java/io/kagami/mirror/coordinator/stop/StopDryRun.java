@@ -24,6 +24,7 @@ import io.kagami.mirror.status.FailoverLosses;
 import io.kagami.mirror.status.ForwardStatus.Writers;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.CoveredOffsets;
 import io.kagami.mirror.sync.GroupsAtStop;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.protocol.ForwardedTopic;
@@ -71,6 +72,8 @@ final class StopDryRun {
     private Defects defects = Defects.NONE;
     /** Null unless the failover is a consistent one. */
     private CutReview cut;
+
+    private CoveredOffsets.Preview offsets = CoveredOffsets.Preview.NONE;
 
     private final Map<MirrorPartition, Long> earlierEnds = new HashMap<>();
 
@@ -197,6 +200,7 @@ final class StopDryRun {
                     ForwardReport.unconfirmed(reports, names).forEach(stop.operation()::warn);
                     mirror.whenDone(
                             listed.thenCompose(done -> reviewCut(topics))
+                                    .thenCompose(done -> previewOffsets(topics))
                                     .thenCompose(done -> syncs.groupsAtStop().find(names, stop.drains())),
                             findings -> {
                                 if (cut != null && cut.refusal() != null) {
@@ -215,10 +219,19 @@ final class StopDryRun {
                                             forwarded));
                                 }
                                 findings.warnings().forEach(stop.operation()::warn);
+                                offsets.warnings().forEach(stop.operation()::warn);
                                 stop.finish(names);
                             },
                             stop.operation()::fail);
                 }));
+    }
+
+    private CompletableFuture<?> previewOffsets(List<LocalTopic> topics) {
+        return stop.drains()
+                ? CompletableFuture.completedFuture(null)
+                : syncs.covered()
+                        .preview(topics, stop.keepsLatestOffsets(), stop.isConsistent())
+                        .thenAccept(preview -> offsets = preview);
     }
 
     /** An ordinary failover points to the cut, if the mirror has one. */
@@ -327,7 +340,7 @@ final class StopDryRun {
                 + (exact ? "its lag is " + lag : "its lag is unknown" + ReceiptText.atLeast(known.records())));
         Map<String, String> findings = partitionFindings(parts);
         facts.addAll(findings.values());
-        Long offsetsAgeMs = cut == null ? receipts.offsetsAgeMs(List.of(topic)) : Long.valueOf(cut.ageMs());
+        Long offsetsAgeMs = cut == null ? receipts.offsetsAgeMs(List.of(topic), each -> Optional.ofNullable(offsets.agesMs().get(each.name()))) : Long.valueOf(cut.ageMs());
         if (offsetsAgeMs != null && !drain) {
             facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
         }

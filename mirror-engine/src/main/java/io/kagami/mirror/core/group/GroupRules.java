@@ -82,6 +82,15 @@ public final class GroupRules {
     }
 
     /**
+     * Whether the destination's offset is the group's own progress there.
+     *
+     * @param startOffset of the log, to which a sync raises a lower offset
+     */
+    public static boolean hasMoved(SyncedOffset last, long destination, boolean subscribed, long startOffset) {
+        return subscribed || destination > Math.max(last.sourceOffset(), startOffset);
+    }
+
+    /**
      * The leader epoch to commit with {@code offset}, or -1. An epoch above the leader's would make consumers refresh their metadata forever.
      *
      * @param epochAt epoch of the destination's batch that holds an offset, or -1

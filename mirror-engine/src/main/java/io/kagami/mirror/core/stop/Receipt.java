@@ -12,10 +12,11 @@ import org.apache.kafka.common.Uuid;
  * @param drained whether the stop waited until everything was copied
  * @param differences partitions, group offsets and configs that differ from the source's, or are not known to be equal
  * @param groupsOmitted the number of rows that {@code groups} lacks; see {@link ReceiptGroups}
- * @param offsetsAgeMs since all group offsets were last synced; null if the mirror syncs none, or an earlier release wrote the receipt
+ * @param offsetsAgeMs since the source last had no newer offsets than the groups have got; null if the mirror syncs none, or an earlier release wrote the receipt
  * @param handover whether the topic was handed over to the mirror's cluster instead. The end offsets are then those of both clusters, and the group
  *     offsets are the target's.
  * @param cut null unless the failover has taken all its topics to a consistent cut
+ * @param maySkip the status codes of the differences by which groups may skip work
  */
 public record Receipt(
         String mirror,
@@ -32,7 +33,12 @@ public record Receipt(
         int groupsOmitted,
         Long offsetsAgeMs,
         boolean handover,
-        Cut cut) {
+        Cut cut,
+        List<String> maySkip) {
+    public Receipt {
+        maySkip = maySkip == null ? List.of() : maySkip;
+    }
+
     /**
      * @param ageMs at the stop
      * @param counted whether the cut relies on counting the markers of transaction version 1
@@ -67,7 +73,8 @@ public record Receipt(
                 groupsOmitted,
                 null,
                 false,
-                null);
+                null,
+                List.of());
     }
 
     /** The same receipt with all group offsets omitted, which is small enough to stay in memory. */
@@ -87,7 +94,8 @@ public record Receipt(
                 groupsOmitted + groups.size(),
                 offsetsAgeMs,
                 handover,
-                cut);
+                cut,
+                maySkip);
     }
 
     /**

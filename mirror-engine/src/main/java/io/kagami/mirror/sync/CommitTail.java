@@ -1,0 +1,118 @@
+package io.kagami.mirror.sync;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.cut.Piece;
+import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.source.SourceConnections;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+
+/**
+ * Lets the sync read the groups that commit, about once a second, while somebody follows the source's {@code __consumer_offsets} without a gap. The records
+ * are only a trigger. All offsets come from OffsetFetch, so they keep their order. Used on the mirror's loop only.
+ */
+public final class CommitTail {
+    /** Just below a second, so that every other read of the tail starts a round. */
+    private static final long EVERY_MS = 900;
+
+    /** A group ID counts as one entry for each 256 characters. Beyond this, the tail has a gap. */
+    private static final int ENTRIES_MAX = 150_000;
+
+    private record Transaction(At partition, long producerId) {}
+
+    private final MirrorContext mirror;
+    private final GroupSync sync;
+    private final SourceConnections connections;
+    private final Runnable completeRound;
+    private final Map<Transaction, Set<String>> open = new HashMap<>();
+
+    private Set<String> committed = new HashSet<>();
+    /** They are read twice, because a group coordinator shows a commit only a moment after its log does. */
+    private Set<String> previous = Set.of();
+
+    private long entries;
+    /** Since when there is no gap; null before the first read. */
+    private Long sinceMs;
+
+    private long dueAtMs;
+    private boolean running;
+    private boolean closed;
+
+    /** @param completeRound schedules an early sync of all groups */
+    CommitTail(MirrorContext mirror, GroupSync sync, SourceConnections connections, Runnable completeRound) {
+        this.mirror = mirror;
+        this.sync = sync;
+        this.connections = connections;
+        this.completeRound = completeRound;
+    }
+
+    /**
+     * Must get every batch from the partition's last stable offset on.
+     *
+     * @param piece null unless the batch is transactional
+     */
+    public void onBatch(At partition, Piece piece, Collection<OffsetRecord> records) {
+        Transaction transaction = piece == null ? null : new Transaction(partition, piece.producerId());
+        for (OffsetRecord record : records) {
+            if (mirror.cluster().topic(record.at().topic()).isPresent()) {
+                if (transaction == null) {
+                    onCommit(record.group());
+                } else {
+                    open.computeIfAbsent(transaction, any -> new HashSet<>()).add(record.group());
+                }
+            }
+        }
+        Set<String> ended = piece != null && piece.hasMarker() ? open.remove(transaction) : null;
+        if (ended != null && piece.committed()) {
+            ended.forEach(this::onCommit);
+        }
+    }
+
+    private void onCommit(String group) {
+        if (entries <= ENTRIES_MAX && committed.add(group)) {
+            entries += 1 + group.length() / 256;
+        }
+    }
+
+    /** All records that the source had at that time have been passed to {@link #onBatch}. */
+    public void onRead(long atMs) {
+        long nowMs = mirror.executor().elapsedMs();
+        if (closed || running || (sinceMs != null && nowMs < dueAtMs)) {
+            return;
+        }
+        Set<String> groups = new HashSet<>(committed);
+        groups.addAll(previous);
+        groups.removeIf(group -> !mirror.config().syncs().groups().matches(group));
+        boolean gap = sinceMs == null || entries > ENTRIES_MAX;
+        previous = committed;
+        committed = new HashSet<>();
+        entries = 0;
+        if (gap) {
+            onGap();
+            return;
+        }
+        running = true;
+        sync.triggered(groups, new GroupSync.Trigger(sinceMs, atMs, connections), missed -> {
+            running = false;
+            dueAtMs = nowMs + EVERY_MS;
+            if (missed && !closed) {
+                completeRound.run();
+            }
+        });
+    }
+
+    private void onGap() {
+        sinceMs = mirror.executor().elapsedMs();
+        dueAtMs = sinceMs;
+        completeRound.run();
+    }
+
+    public void close() {
+        closed = true;
+        connections.close();
+    }
+}

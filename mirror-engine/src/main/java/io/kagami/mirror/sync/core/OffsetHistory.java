@@ -1,0 +1,66 @@
+package io.kagami.mirror.sync.core;
+
+import io.kagami.mirror.core.group.GroupRules.There;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableSet;
+import java.util.Optional;
+
+/**
+ * The values that one committed offset had on the source in the kept rounds.
+ *
+ * @param entries not empty; their rounds and their offsets ascend
+ */
+public record OffsetHistory(List<Entry> entries) {
+    /** @param round the first whose end offsets were read after the value */
+    public record Entry(long round, There value) {}
+
+    public static OffsetHistory of(long round, There value) {
+        return new OffsetHistory(List.of(new Entry(round, value)));
+    }
+
+    public long latestOffset() {
+        return entries.get(entries.size() - 1).value().offset();
+    }
+
+    /** Empty if the offset was first read after that round. */
+    public Optional<There> at(long round) {
+        return entries.stream()
+                .filter(entry -> entry.round() <= round)
+                .reduce((earlier, later) -> later)
+                .map(Entry::value);
+    }
+
+    /** The value in that round, or else the oldest that is known. */
+    public There nearest(long round) {
+        return at(round).orElse(entries.get(0).value());
+    }
+
+    /**
+     * A lower value is a reset on the source. It replaces the higher ones of earlier rounds, because the group must process those records again.
+     *
+     * @param kept the earlier rounds whose values are still needed
+     */
+    public OffsetHistory with(long round, There value, NavigableSet<Long> kept) {
+        List<Entry> all = new ArrayList<>();
+        long from = round;
+        for (Entry entry : entries) {
+            if (entry.value().offset() < value.offset()) {
+                all.add(entry);
+            } else {
+                from = Math.min(from, entry.round());
+            }
+        }
+        all.add(new Entry(from, value));
+        List<Entry> needed = new ArrayList<>();
+        for (int i = 0; i < all.size(); i++) {
+            boolean nearest = i == 0 && kept.lower(all.get(0).round()) != null;
+            if (nearest
+                    || i == all.size() - 1
+                    || !kept.subSet(all.get(i).round(), all.get(i + 1).round()).isEmpty()) {
+                needed.add(all.get(i));
+            }
+        }
+        return new OffsetHistory(List.copyOf(needed));
+    }
+}
