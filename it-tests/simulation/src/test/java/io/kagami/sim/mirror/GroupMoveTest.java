@@ -55,6 +55,24 @@ class GroupMoveTest extends GroupMoveFixture {
     }
 
     @Test
+    void aFailoverDoesNotUndoTheProgressThatWasWrittenBack() {
+        simulate(1, 1, () -> {
+            ok(world.operator.alter("groups.sync.interval.ms", "1000"));
+            leaveSource(7);
+            assertStartsAt(7);
+            ok(world.operator.alter("throttle.rate", "1"));
+            append(300);
+            member.commit(20);
+            member.run(3 * MOVE_MS);
+            assertThat(onSource()).isEqualTo(20);
+            world.source.stopAll();
+            member.leave();
+            ok(world.operator.stop(TOPIC));
+            assertThat(world.committed(GROUP, TOPIC, 0)).isEqualTo(20);
+        });
+    }
+
+    @Test
     void aGroupWaitsForItsAclAStableOffsetAndTheRecords() {
         simulate(1, 1, () -> {
             source.denied.add(GROUP);

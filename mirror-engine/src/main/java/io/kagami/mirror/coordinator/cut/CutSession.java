@@ -254,7 +254,7 @@ final class CutSession {
     /** A new leader's fetch response can have an outdated high watermark, so only the listed end offsets show that no commit is missing. */
     private void onOffsetsRead(SourceEnds ends) {
         if (offsetsPositions.entrySet().stream()
-                .allMatch(each -> each.getValue() >= ends.ends().get(each.getKey()).offset())) {
+                .allMatch(each -> each.getValue() >= ends.logs().get(each.getKey()).offset())) {
             commits.onRead(ends.readAtMs());
         }
     }
