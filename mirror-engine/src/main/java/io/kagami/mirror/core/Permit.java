@@ -35,6 +35,8 @@ public enum Permit {
     CONSISTENT("consistent"),
     /** A failover leaves the groups at their latest synced offsets. It is stored from format version 8. */
     LATEST_OFFSETS("latest-offsets"),
+    /** A failover skips the offsets that the source may have used. It is stored from format version 8. */
+    OFFSET_GAP("offset-gap"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 

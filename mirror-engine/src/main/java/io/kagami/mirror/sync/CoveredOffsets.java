@@ -83,7 +83,7 @@ public final class CoveredOffsets {
      * @param syncAgeMs of a topic's latest offsets, or -1
      */
     public CompletableFuture<Void> choose(List<LocalTopic> topics, boolean latest, ToLongFunction<String> syncAgeMs) {
-        if (store.rounds().isEmpty()) {
+        if (topics.isEmpty() || store.rounds().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         return coverage.statuses().thenCompose(statuses -> {

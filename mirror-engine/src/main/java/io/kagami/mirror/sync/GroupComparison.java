@@ -68,6 +68,7 @@ public final class GroupComparison {
     private final PartitionLeaders leaders;
     private final SyncedGroups synced;
     private final CoveredOffsets covered;
+    private final GapOffsets gaps;
     private final Map<String, List<Row>> differing = new HashMap<>();
     private final Map<String, String> failures = new HashMap<>();
 
@@ -76,6 +77,7 @@ public final class GroupComparison {
         this.leaders = leaders;
         this.mirror = mirror;
         this.synced = synced;
+        this.gaps = new GapOffsets(mirror, leaders);
     }
 
     /**
@@ -97,11 +99,19 @@ public final class GroupComparison {
                 .ifPresent(standings -> mirror.onLoop(
                         standings,
                         groups -> attempt(() -> needingLogs(ids, groups), failed)
-                                .ifPresent(names -> leaders.statuses(names, statuses -> attempt(
-                                                () -> remember(
-                                                        ids, rows(ids, groups, statuses.byPartition(), forwarded)),
-                                                failed)
-                                        .ifPresent(done))),
+                                .ifPresent(names -> leaders.statuses(
+                                        names,
+                                        statuses -> gaps.ranges(topics, ranges -> attempt(
+                                                        () -> remember(
+                                                                ids,
+                                                                rows(
+                                                                        ids,
+                                                                        groups,
+                                                                        statuses.byPartition(),
+                                                                        forwarded,
+                                                                        ranges)),
+                                                        failed)
+                                                .ifPresent(done)))),
                         failed));
     }
 
@@ -142,7 +152,8 @@ public final class GroupComparison {
             Map<String, Uuid> ids,
             Map<String, Standing> groups,
             Map<At, PartitionStatus> statuses,
-            Set<String> forwarded) {
+            Set<String> forwarded,
+            GapOffsets.Ranges ranges) {
         Map<String, Set<At>> partitions = new HashMap<>();
         groups.forEach((group, standing) ->
                 partitions.put(group, new HashSet<>(standing.offsets().keySet())));
@@ -162,20 +173,24 @@ public final class GroupComparison {
                 SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
                 SyncedOffset last = synced.get(key);
                 long offset = offsetAfterStop(statuses.get(at), at, standing, last);
-                GroupDifference difference =
-                        GroupDifference.of(last, offset, standing.subscribed().contains(at.topic()));
+                GroupDifference difference = GroupDifference.of(
+                        last,
+                        ranges.withoutGap(at, offset),
+                        standing.subscribed().contains(at.topic()));
                 if (difference == GroupDifference.AHEAD
                         && last.sourceOffset()
                                 < starts.get(at.topic()).leftOut(at.partition()).endOffset()) {
                     difference = GroupDifference.LEFT_OUT;
                 } else if (forwarded.contains(at.topic())) {
                     difference = GroupDifference.ofForwarded(
-                            last, offset, standing.subscribed().contains(at.topic()));
+                            last,
+                            ranges.withoutGap(at, offset),
+                            standing.subscribed().contains(at.topic()));
                 }
                 long ageMs = synced.ageMs(key);
                 if ((difference == GroupDifference.BEHIND || difference == GroupDifference.CLAMPED)
                         && covered.target(at.topic(), key)
-                                .filter(target -> offset >= target.offset())
+                                .filter(target -> ranges.withoutGap(at, offset) >= target.offset())
                                 .isPresent()) {
                     // The failover has set the group back.
                     difference = null;
@@ -187,7 +202,7 @@ public final class GroupComparison {
                             .flatMap(PartitionStatus::log)
                             .map(log -> log.startOffset())
                             .orElse(Long.MIN_VALUE);
-                    boolean moved = last != null && GroupRules.hasMoved(last, offset, standing.subscribed().contains(at.topic()), startOffset);
+                    boolean moved = last != null && GroupRules.hasMoved(last, ranges.withoutGap(at, offset), standing.subscribed().contains(at.topic()), startOffset);
                     rows.add(new Row(
                             group, at, offset, last, ageMs, named ? difference : null, offset <= startOffset, moved));
                 }

@@ -7,7 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.TypeConversionException;
 
 /** {@code kagami mirrors failover}: an unplanned failover. */
 @Command(
@@ -22,6 +24,8 @@ import picocli.CommandLine.Option;
             "  kagami mirrors failover prod --topics orders --dry-run"
         })
 public final class FailoverAction extends StopAction {
+    private static final long AUTO = -1;
+
     @Option(
             names = "--force",
             description =
@@ -40,6 +44,29 @@ public final class FailoverAction extends StopAction {
                     "Leave the groups at their latest synced offsets. They repeat less, but can skip work whose output is not mirrored.")
     private boolean latestOffsets;
 
+    @Option(
+            names = "--offset-gap",
+            paramLabel = "N|auto",
+            converter = OffsetGapConverter.class,
+            description =
+                    "Skip N offsets above the source's last known end, for consumers that store their own offsets, such as Flink. 'auto' estimates N.")
+    private Long offsetGap;
+
+    static final class OffsetGapConverter implements ITypeConverter<Long> {
+        @Override
+        public Long convert(String value) {
+            if (value.equals("auto")) {
+                return AUTO;
+            }
+            long offsets = value.matches("\\d{1,15}") ? Long.parseLong(value) : -1;
+            if (offsets < 1 || offsets > MirrorTopicsRequest.OFFSET_GAP_MAX) {
+                throw new TypeConversionException(
+                        "expected auto, or a number from 1 to " + MirrorTopicsRequest.OFFSET_GAP_MAX);
+            }
+            return offsets;
+        }
+    }
+
     public FailoverAction(Screen screen, Clusters clusters) {
         super(screen, clusters, false);
     }
@@ -53,12 +80,15 @@ public final class FailoverAction extends StopAction {
         if (consistent) {
             options.add("consistent");
         }
+        if (offsetGap != null) {
+            options.add("offset-gap");
+        }
         return options;
     }
 
     @Override
     protected MirrorTopicsRequest request(List<String> options) {
-        return latestOffsets ? super.request(options).withLatestOffsets() : super.request(options);
+        return super.request(options).withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap).withLatestOffsets(latestOffsets);
     }
 
     @Override
