@@ -177,11 +177,13 @@ public final class MirrorMessages {
         }
 
         public MirrorTopicsRequest withOffsetGap(Long offsets) {
-            return new MirrorTopicsRequest(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsets, latestOffsets);
+            return new MirrorTopicsRequest(
+                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsets, latestOffsets);
         }
 
         public MirrorTopicsRequest withLatestOffsets(boolean latest) {
-            return new MirrorTopicsRequest(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsetGap, latest);
+            return new MirrorTopicsRequest(
+                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsetGap, latest);
         }
 
         /** Includes the option that has a field of its own. */

@@ -83,7 +83,9 @@ public final class SourceLogs {
                 .map(led -> led.getKey() < 0
                         ? CompletableFuture.failedFuture(
                                 new Unreadable(led.getValue().iterator().next(), Errors.LEADER_NOT_AVAILABLE))
-                        : connections.to(led.getKey()).thenCompose(connection -> work.apply(connection, led.getValue())))
+                        : connections
+                                .to(led.getKey())
+                                .thenCompose(connection -> work.apply(connection, led.getValue())))
                 .toArray(CompletableFuture<?>[]::new));
     }
 

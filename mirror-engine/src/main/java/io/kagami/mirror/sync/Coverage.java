@@ -107,7 +107,9 @@ final class Coverage {
         }
         Batch batch = waiting;
         waiting = null;
-        batch.offsets.entrySet().removeIf(each -> synced.get(each.getKey()) == null || !isNew(each.getKey(), each.getValue()));
+        batch.offsets
+                .entrySet()
+                .removeIf(each -> synced.get(each.getKey()) == null || !isNew(each.getKey(), each.getValue()));
         if (batch.anyComplete) {
             dropObsolete();
         }
@@ -125,9 +127,11 @@ final class Coverage {
     private void dropObsolete() {
         Map<Uuid, LocalTopic> topics = new HashMap<>();
         mirror.cluster().topicsOf(mirror.name()).forEach(topic -> topics.put(topic.topicId(), topic));
-        store.topicIds().forEach(id -> store.retainOffsets(id, key -> topics.containsKey(id) && synced.get(key) != null));
+        store.topicIds()
+                .forEach(id -> store.retainOffsets(id, key -> topics.containsKey(id) && synced.get(key) != null));
         store.retainChoices((id, choice) -> topics.containsKey(id)
-                && (CoveredOffsets.isUnplanned(topics.get(id)) || topics.get(id).desiredIndex() == choice.desiredIndex()));
+                && (CoveredOffsets.isUnplanned(topics.get(id))
+                        || topics.get(id).desiredIndex() == choice.desiredIndex()));
     }
 
     private void readEnds(Batch batch) {

@@ -92,11 +92,13 @@ public final class CoveredOffsets {
                     .filter(topic -> topic.role().isMirroredBy(mirror.name()))
                     .toList();
             // The stop deletes the marks that tell these offsets from the source's own.
-            mirrored.stream().filter(LocalTopic::isForwarded).forEach(topic -> synced.forEach(topic.topicId(), (key, last) -> {
-                if (isWrittenBack(key, last)) {
-                    store.fix(key, last.sourceOffset());
-                }
-            }));
+            mirrored.stream()
+                    .filter(LocalTopic::isForwarded)
+                    .forEach(topic -> synced.forEach(topic.topicId(), (key, last) -> {
+                        if (isWrittenBack(key, last)) {
+                            store.fix(key, last.sourceOffset());
+                        }
+                    }));
             choices(mirrored, statuses, latest, syncAgeMs).forEach(store::put);
             return flush();
         });
@@ -129,7 +131,8 @@ public final class CoveredOffsets {
             Uuid id = topic.topicId();
             boolean goesBack = !latest
                     && !groups(topic, (key, last) -> store.history(key)
-                                    .filter(history -> history.nearest(round.id()).offset() < last.sourceOffset())
+                                    .filter(history ->
+                                            history.nearest(round.id()).offset() < last.sourceOffset())
                                     .isPresent())
                             .isEmpty();
             long ageMs = syncAgeMs.applyAsLong(topic.name());
@@ -210,7 +213,10 @@ public final class CoveredOffsets {
                 uncovered.addAll(groups(
                         topic,
                         (key, last) -> isUncovered(
-                                choice, key, last, latest ? Long.MAX_VALUE : starts.getOrDefault(key.partition(), 0L))));
+                                choice,
+                                key,
+                                last,
+                                latest ? Long.MAX_VALUE : starts.getOrDefault(key.partition(), 0L))));
             }
             uncovered(uncovered).forEach(warnings::add);
             if (!agesMs.isEmpty()) {
@@ -309,8 +315,8 @@ public final class CoveredOffsets {
     private void addLeftOut(String names) {
         for (LocalTopic topic : coverage.topics()) {
             choice(topic)
-                    .filter(choice ->
-                            store.hasOffsets(topic.topicId()) && choice.leftOut().length() < LEFT_OUT_CHARACTERS_MAX)
+                    .filter(choice -> store.hasOffsets(topic.topicId())
+                            && choice.leftOut().length() < LEFT_OUT_CHARACTERS_MAX)
                     .ifPresent(choice -> store.put(
                             topic.topicId(),
                             choice.with(

@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
@@ -82,7 +83,7 @@ final class CoveredRows {
                 ByteUtils.writeVarlong(round.syncedAtMs().getOrDefault(topic.getKey(), -1L), out);
                 write(out, topic.getValue(), end -> {
                     ByteUtils.writeVarlong(end.offset(), out);
-                    out.writeByte(end.excuse() == null ? -1 : end.excuse().ordinal());
+                    out.writeByte(end.excuse() == null ? -1 : end.excuse().code());
                 });
             });
         });
@@ -104,7 +105,14 @@ final class CoveredRows {
     private static SyncRound.End end(ByteBuffer in) {
         long offset = ByteUtils.readVarlong(in);
         byte excuse = in.get();
-        return new SyncRound.End(offset, excuse < 0 ? null : Shortfall.values()[excuse]);
+        return new SyncRound.End(offset, excuse < 0 ? null : shortfall(excuse));
+    }
+
+    private static Shortfall shortfall(int code) {
+        return Stream.of(Shortfall.values())
+                .filter(each -> each.code() == code)
+                .findAny()
+                .orElse(Shortfall.UNKNOWN);
     }
 
     static ByteBuffer bytes(Map<Integer, OffsetHistory> partitions) {

@@ -194,7 +194,10 @@ public final class GroupComparison {
                                 .isPresent()) {
                     // The failover has set the group back.
                     difference = null;
-                    ageMs = mirror.cluster().topic(at.topic()).flatMap(covered::ageMs).orElse(-1L);
+                    ageMs = mirror.cluster()
+                            .topic(at.topic())
+                            .flatMap(covered::ageMs)
+                            .orElse(-1L);
                 }
                 boolean named = difference != null && selected;
                 if (offset >= 0 || named) {
@@ -202,7 +205,12 @@ public final class GroupComparison {
                             .flatMap(PartitionStatus::log)
                             .map(log -> log.startOffset())
                             .orElse(Long.MIN_VALUE);
-                    boolean moved = last != null && GroupRules.hasMoved(last, ranges.withoutGap(at, offset), standing.subscribed().contains(at.topic()), startOffset);
+                    boolean moved = last != null
+                            && GroupRules.hasMoved(
+                                    last,
+                                    ranges.withoutGap(at, offset),
+                                    standing.subscribed().contains(at.topic()),
+                                    startOffset);
                     rows.add(new Row(
                             group, at, offset, last, ageMs, named ? difference : null, offset <= startOffset, moved));
                 }

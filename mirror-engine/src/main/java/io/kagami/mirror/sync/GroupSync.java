@@ -92,7 +92,12 @@ final class GroupSync {
     /** One offset that was read from the source. */
     private record Item(SyncedOffsets.Key key, At at, There source) {}
 
-    GroupSync(MirrorContext mirror, SourceCluster source, SyncedGroups synced, PartitionLeaders leaders, Coverage coverage) {
+    GroupSync(
+            MirrorContext mirror,
+            SourceCluster source,
+            SyncedGroups synced,
+            PartitionLeaders leaders,
+            Coverage coverage) {
         this.coverage = coverage;
         this.mirror = mirror;
         this.source = source;
@@ -154,9 +159,8 @@ final class GroupSync {
      */
     void triggered(Set<String> groups, Trigger trigger, Consumer<Boolean> done) {
         Consumer<GroupProblems> ended = problems -> {
-            boolean missed = completeAtMs
-                    .keySet()
-                    .removeIf(topic -> !problems.of(List.of(topic)).isEmpty());
+            boolean missed = completeAtMs.keySet().removeIf(topic -> !problems.of(List.of(topic))
+                    .isEmpty());
             completeAtMs.forEach((topic, atMs) -> {
                 if (atMs >= trigger.sinceMs()) {
                     syncedAtMs.merge(topic, trigger.untilMs(), Math::max);
@@ -186,8 +190,8 @@ final class GroupSync {
     }
 
     private void enqueue(Set<String> only, Trigger trigger, boolean stable, Consumer<Round> ended) {
-        enqueue(() ->
-                leaders.statuses(mirror.topicNames(), statuses -> new Round(only, trigger, ended).start(statuses, stable)));
+        enqueue(() -> leaders.statuses(
+                mirror.topicNames(), statuses -> new Round(only, trigger, ended).start(statuses, stable)));
     }
 
     private void enqueue(Runnable round) {

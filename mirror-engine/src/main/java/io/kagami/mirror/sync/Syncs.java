@@ -70,7 +70,12 @@ public final class Syncs {
     private int drainsWaiting;
 
     /** @param clock the mirror's, which continues from one coordinator to the next */
-    public Syncs(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, ConfigSync configSync, LongSupplier clock) {
+    public Syncs(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            ConfigSync configSync,
+            LongSupplier clock) {
         this.source = source;
         this.configSync = configSync;
         this.configs = configSync.timer();

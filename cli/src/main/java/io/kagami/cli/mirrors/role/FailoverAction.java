@@ -88,7 +88,9 @@ public final class FailoverAction extends StopAction {
 
     @Override
     protected MirrorTopicsRequest request(List<String> options) {
-        return super.request(options).withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap).withLatestOffsets(latestOffsets);
+        return super.request(options)
+                .withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap)
+                .withLatestOffsets(latestOffsets);
     }
 
     @Override

@@ -74,7 +74,8 @@ final class CutSession {
     /** Why the current round could not read all of the source, or null. */
     private Throwable readFailure;
 
-    CutSession(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, CommitTail commits, CutScope scope) {
+    CutSession(
+            MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, CommitTail commits, CutScope scope) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
@@ -138,7 +139,8 @@ final class CutSession {
         CompletableFuture<SourceEnds> ends = readEnds();
         return tolerate(ends.thenAccept(tracker::onEnds))
                 .thenCompose(read -> flow.delay(SETTLE_MS))
-                .thenCompose(settled -> CompletableFuture.allOf(tolerate(readOffsets().thenRun(() -> ends.thenAccept(this::onOffsetsRead))), scan(scanned)))
+                .thenCompose(settled -> CompletableFuture.allOf(
+                        tolerate(readOffsets().thenRun(() -> ends.thenAccept(this::onOffsetsRead))), scan(scanned)))
                 .thenCompose(read -> tolerate(readStates()))
                 .thenCompose(commitsKnown -> {
                     require(tracker.advance(commitsKnown));
@@ -254,7 +256,8 @@ final class CutSession {
     /** A new leader's fetch response can have an outdated high watermark, so only the listed end offsets show that no commit is missing. */
     private void onOffsetsRead(SourceEnds ends) {
         if (offsetsPositions.entrySet().stream()
-                .allMatch(each -> each.getValue() >= ends.logs().get(each.getKey()).offset())) {
+                .allMatch(each ->
+                        each.getValue() >= ends.logs().get(each.getKey()).offset())) {
             commits.onRead(ends.readAtMs());
         }
     }

@@ -448,7 +448,12 @@ public final class Receipts {
                 partitions,
                 groups.rows(),
                 Stream.concat(
-                                differences(topic, starts, faults, notice -> cut.isEmpty() || !concernsSyncedOffsets(notice)).stream(),
+                                differences(
+                                        topic,
+                                        starts,
+                                        faults,
+                                        notice -> cut.isEmpty() || !concernsSyncedOffsets(notice))
+                                        .stream(),
                                 risks.stream().map(Notice::text))
                         .toList(),
                 groups.omitted(),

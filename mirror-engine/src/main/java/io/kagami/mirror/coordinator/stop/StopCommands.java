@@ -161,7 +161,8 @@ public final class StopCommands {
                 record(stop, topics);
             } else {
                 mirror.whenDone(
-                        syncs.covered().choose(admitted, stop.keepsLatestOffsets(), receipts::syncAgeMs)
+                        syncs.covered()
+                                .choose(admitted, stop.keepsLatestOffsets(), receipts::syncAgeMs)
                                 .thenCompose(chosen -> recordWithGap(stop, admitted)),
                         recorded -> {},
                         stop.operation()::fail);

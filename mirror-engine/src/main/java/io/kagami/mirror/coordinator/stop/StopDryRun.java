@@ -358,7 +358,11 @@ final class StopDryRun {
                 + (exact ? "its lag is " + lag : "its lag is unknown" + ReceiptText.atLeast(known.records())));
         Map<String, String> findings = partitionFindings(parts);
         facts.addAll(findings.values());
-        Long offsetsAgeMs = cut == null ? receipts.offsetsAgeMs(List.of(topic), each -> Optional.ofNullable(offsets.agesMs().get(each.name()))) : Long.valueOf(cut.ageMs());
+        Long offsetsAgeMs = cut == null
+                ? receipts.offsetsAgeMs(
+                        List.of(topic),
+                        each -> Optional.ofNullable(offsets.agesMs().get(each.name())))
+                : Long.valueOf(cut.ageMs());
         if (offsetsAgeMs != null && !drain) {
             facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
         }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.group.GroupRules.There;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
@@ -12,7 +13,7 @@ class OffsetHistoryTest {
         return new There(offset, 3, "at " + offset);
     }
 
-    private static TreeSet<Long> kept(Long... rounds) {
+    private static NavigableSet<Long> kept(Long... rounds) {
         return new TreeSet<>(List.of(rounds));
     }
 
@@ -36,7 +37,8 @@ class OffsetHistoryTest {
 
     @Test
     void theFirstValueStaysWhileAnEarlierRoundIsKept() {
-        OffsetHistory history = OffsetHistory.of(3, at(10)).with(4, at(20), kept(1L, 3L)).with(5, at(30), kept(1L, 4L));
+        OffsetHistory history =
+                OffsetHistory.of(3, at(10)).with(4, at(20), kept(1L, 3L)).with(5, at(30), kept(1L, 4L));
         assertThat(history.nearest(1)).isEqualTo(at(10));
     }
 
