@@ -124,6 +124,9 @@ public final class LedgerJson {
                             "counted",
                             receipt.cut().counted())));
         }
+        if (receipt.cutMissed()) {
+            map.put("cutMissed", true);
+        }
         map.put(
                 "partitions",
                 receipt.partitions().stream().map(LedgerJson::partition).toList());
@@ -267,6 +270,7 @@ public final class LedgerJson {
                         in.has("cut")
                                 ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
                                 : null,
+                        in.has("cutMissed") && in.flag("cutMissed"),
                         in.texts("maySkip")));
     }
 

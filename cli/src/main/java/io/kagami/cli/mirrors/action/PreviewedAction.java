@@ -85,6 +85,7 @@ public abstract class PreviewedAction extends TopicsAction {
                         "--off",
                         "--force",
                         "--latest-offsets",
+                        "--consistent",
                         "--offset-gap",
                         "--recreate",
                         "--accept-config",
@@ -166,7 +167,7 @@ public abstract class PreviewedAction extends TopicsAction {
     }
 
     /** Whether there is nothing to confirm. On a damaged cluster, a failover may succeed although its dry run has failed. */
-    private boolean isFutile(MirrorResponse preview) {
+    protected boolean isFutile(MirrorResponse preview) {
         return failsOver()
                 ? preview.errorCode() == MirrorError.UNKNOWN_CLUSTER_MIRROR.code()
                 : preview.topics().stream().allMatch(topic -> topic.errorCode() != 0);

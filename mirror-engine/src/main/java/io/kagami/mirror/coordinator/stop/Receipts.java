@@ -460,6 +460,7 @@ public final class Receipts {
                 cut.isPresent() ? Long.valueOf(cut.get().ageMs()) : offsetsAgeMs(List.of(topic)),
                 false,
                 cut.orElse(null),
+                cut.isEmpty() && topic.role().lastStop().isConsistent(),
                 risks.stream().map(Notice::code).toList());
     }
 

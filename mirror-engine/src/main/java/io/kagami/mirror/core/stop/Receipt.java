@@ -16,6 +16,7 @@ import org.apache.kafka.common.Uuid;
  * @param handover whether the topic was handed over to the mirror's cluster instead. The end offsets are then those of both clusters, and the group
  *     offsets are the target's.
  * @param cut null unless the failover has taken all its topics to a consistent cut
+ * @param cutMissed whether the failover was to go to a consistent cut, and has not
  * @param maySkip the status codes of the differences by which groups may skip work
  */
 public record Receipt(
@@ -34,6 +35,7 @@ public record Receipt(
         Long offsetsAgeMs,
         boolean handover,
         Cut cut,
+        boolean cutMissed,
         List<String> maySkip) {
     public Receipt {
         maySkip = maySkip == null ? List.of() : maySkip;
@@ -74,6 +76,7 @@ public record Receipt(
                 null,
                 false,
                 null,
+                false,
                 List.of());
     }
 
@@ -95,6 +98,7 @@ public record Receipt(
                 offsetsAgeMs,
                 handover,
                 cut,
+                cutMissed,
                 maySkip);
     }
 
