@@ -15,6 +15,7 @@ public interface FailoverStore {
     /** The codes are stored. */
     enum Table {
         CUT(0),
+        COVERED(1),
         OFFSET_GAPS(7);
 
         private final int code;

@@ -137,6 +137,9 @@ public final class LedgerJson {
         if (receipt.offsetsAgeMs() != null) {
             map.put("offsetsAgeMs", receipt.offsetsAgeMs());
         }
+        if (!receipt.maySkip().isEmpty()) {
+            map.put("maySkip", receipt.maySkip());
+        }
         if (!receipt.differences().isEmpty()) {
             map.put("differences", receipt.differences());
         }
@@ -267,7 +270,8 @@ public final class LedgerJson {
                         in.has("cut")
                                 ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
                                 : null,
-                        in.has("cutMissed") && in.flag("cutMissed")));
+                        in.has("cutMissed") && in.flag("cutMissed"),
+                        in.texts("maySkip")));
     }
 
     private static PartitionReceipt readPartition(Fields in) {

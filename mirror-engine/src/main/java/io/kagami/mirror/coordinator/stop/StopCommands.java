@@ -159,10 +159,15 @@ public final class StopCommands {
                         }),
                         recorded -> {},
                         stop.operation()::fail);
-            } else if (stop.hasOffsetGap()) {
-                mirror.onLoop(recordWithGap(stop, admitted), recorded -> {}, stop.operation()::fail);
-            } else {
+            } else if (stop.drains()) {
                 record(stop, topics);
+            } else {
+                mirror.whenDone(
+                        syncs.covered()
+                                .choose(admitted, stop.keepsLatestOffsets(), receipts::syncAgeMs)
+                                .thenCompose(chosen -> recordWithGap(stop, admitted)),
+                        recorded -> {},
+                        stop.operation()::fail);
             }
         });
     }

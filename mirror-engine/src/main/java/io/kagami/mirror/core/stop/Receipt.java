@@ -12,11 +12,12 @@ import org.apache.kafka.common.Uuid;
  * @param drained whether the stop waited until everything was copied
  * @param differences partitions, group offsets and configs that differ from the source's, or are not known to be equal
  * @param groupsOmitted the number of rows that {@code groups} lacks; see {@link ReceiptGroups}
- * @param offsetsAgeMs since all group offsets were last synced; null if the mirror syncs none, or an earlier release wrote the receipt
+ * @param offsetsAgeMs since the source last had no newer offsets than the groups have got; null if the mirror syncs none, or an earlier release wrote the receipt
  * @param handover whether the topic was handed over to the mirror's cluster instead. The end offsets are then those of both clusters, and the group
  *     offsets are the target's.
  * @param cut null unless the failover has taken all its topics to a consistent cut
  * @param cutMissed whether the failover was to go to a consistent cut, and has not
+ * @param maySkip the status codes of the differences by which groups may skip work
  */
 public record Receipt(
         String mirror,
@@ -34,7 +35,12 @@ public record Receipt(
         Long offsetsAgeMs,
         boolean handover,
         Cut cut,
-        boolean cutMissed) {
+        boolean cutMissed,
+        List<String> maySkip) {
+    public Receipt {
+        maySkip = maySkip == null ? List.of() : maySkip;
+    }
+
     /**
      * @param ageMs at the stop
      * @param counted whether the cut relies on counting the markers of transaction version 1
@@ -70,7 +76,8 @@ public record Receipt(
                 null,
                 false,
                 null,
-                false);
+                false,
+                List.of());
     }
 
     /** The same receipt with all group offsets omitted, which is small enough to stay in memory. */
@@ -91,7 +98,8 @@ public record Receipt(
                 offsetsAgeMs,
                 handover,
                 cut,
-                cutMissed);
+                cutMissed,
+                maySkip);
     }
 
     /**
