@@ -188,6 +188,12 @@ public final class ForkedKafka implements AutoCloseable {
         awaitReady(node, 1);
     }
 
+    /** Starts all stopped or killed nodes of a KRaft cluster together, because none becomes ready without a quorum. */
+    public void resumeAll() {
+        IntStream.rangeClosed(1, brokers()).filter(node -> !running(node)).forEach(this::spawn);
+        IntStream.rangeClosed(1, brokers()).forEach(node -> awaitReady(node, brokers()));
+    }
+
     /**
      * Runs a command-line tool of this Kafka version.
      *

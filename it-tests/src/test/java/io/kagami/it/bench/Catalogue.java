@@ -28,6 +28,7 @@ final class Catalogue {
         rows.add(new KillRow());
         rows.add(new LagRow(PACED_RATE));
         rows.add(new LagRow(FAST_RATE));
+        rows.add(new CutRow());
         rows.add(new ScaleRow(1_000, false));
         for (String codec : List.of("none", "lz4")) {
             for (String acks : List.of("all", "1")) {

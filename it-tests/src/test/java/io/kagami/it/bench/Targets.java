@@ -120,6 +120,7 @@ final class Targets {
                 ClusterCatchUpRow.NAME,
                 ClusterResumeRow.NAME,
                 ForwardRow.NAME,
+                CutRow.NAME,
                 CLUSTER_HALF,
                 CLUSTER_MANY,
                 RECORD_FEW,
@@ -146,6 +147,7 @@ final class Targets {
         longLinks(all);
         pushes(all);
         forwarding(all);
+        cuts(all);
         brokers(all);
         cluster(all);
         largeCluster(all);
@@ -255,6 +257,13 @@ final class Targets {
         all.add(plain(row + " MB/s against direct", Side.AT_LEAST, 0.5, 0.5, "x", row, ForwardRow.RATIO));
         all.add(plain(row + " peak RSS of a node", Side.AT_MOST, 384, 384, " MiB", row, Trio.NODE_RSS));
         all.add(plain(row + " longest gap in the drain", Side.AT_MOST, 5, 2, " s", row, ForwardRow.GAP));
+    }
+
+    private static void cuts(List<Target> all) {
+        String row = CutRow.NAME;
+        all.add(plain(row + " age of the cut, p99", Side.AT_MOST, 3, 1, " s", row, CutRow.AGE));
+        all.add(plain(row + " CPU against no cut", Side.AT_MOST, 1.25, 1.25, "x", row, CutRow.CPU));
+        all.add(plain(row + " heap growth while paused", Side.AT_MOST, 64, 64, " MiB", row, CutRow.GROWTH));
     }
 
     private static void brokers(List<Target> all) {

@@ -44,6 +44,14 @@ final class Clusters implements AutoCloseable {
     private SecuredCluster kagami;
 
     void start(String name, String version) throws Exception {
+        startWithoutMirror(name, version, Map.of());
+        try (Operator operator = operator()) {
+            SourceAccess.createMirror(operator, MIRROR, kafka, Map.of());
+        }
+    }
+
+    /** @param overrides broker configs for both clusters */
+    void startWithoutMirror(String name, String version, Map<String, String> overrides) throws Exception {
         Map<String, String> timing = Map.of(
                 "broker.session.timeout.ms",
                 "6000",
@@ -66,6 +74,7 @@ final class Clusters implements AutoCloseable {
                                 "zookeeper.session.timeout.ms",
                                 "18000")
                         : timing);
+        kafka.configure(overrides);
         kafka.startCluster(3);
         allow(MIRROR_USER, "CLUSTER kafka-cluster", "DESCRIBE");
         if (old) {
@@ -80,12 +89,10 @@ final class Clusters implements AutoCloseable {
         config.put("mirror.secrets.key.file", key.toString());
         config.put("default.replication.factor", "3");
         config.put("min.insync.replicas", "2");
+        config.putAll(overrides);
         kagami = SecuredCluster.stopped(name, kafka.ca(), config);
         kagami.nodes().start();
         kagami.nodes().awaitBrokers();
-        try (Operator operator = operator()) {
-            SourceAccess.createMirror(operator, MIRROR, kafka, Map.of());
-        }
     }
 
     void createTopic(String topic, List<String> groups) {
@@ -123,7 +130,11 @@ final class Clusters implements AutoCloseable {
     }
 
     Operator operator() {
-        return new Operator(kagami.client("admin", 1));
+        return operator(1);
+    }
+
+    Operator operator(int node) {
+        return new Operator(kagami.client("admin", node));
     }
 
     /** Like the CLI, it repeats the request under the same operation id when a node is lost. */
@@ -178,6 +189,10 @@ final class Clusters implements AutoCloseable {
         } else {
             kagami.nodes().start();
         }
+        awaitInSync(side);
+    }
+
+    void awaitInSync(Side side) {
         Eventually.within(PATIENCE)
                 .pollInterval(Duration.ofMillis(500))
                 .ignoreExceptions()
