@@ -30,7 +30,7 @@ import org.apache.kafka.streams.state.Stores;
  *
  * <pre>
  * transfers   ID FROM TO AMOUNT                       from the plain producer
- * entries     ID ACCOUNT AMOUNT                       a debit and a credit in different partitions, from one transactional producer per input partition
+ * entries     ID ACCOUNT AMOUNT                       a debit and a credit in different partitions, from two transactional producers
  * balances    ID ACCOUNT AMOUNT BALANCE               from Kafka Streams, through a repartition topic and a store with a changelog
  * statements  ID ACCOUNT AMOUNT BALANCE RANDOM-TEXT   from one transactional producer
  * </pre>
@@ -40,9 +40,10 @@ import org.apache.kafka.streams.state.Stores;
 public class Bank {
     private static final int PARTITIONS = 3;
     private static final int ACCOUNTS = 7;
-    private static final int ABORT_EVERY = 9;
-    private static final Duration TRANSFER_INTERVAL = Duration.ofMillis(25);
-    private static final Duration COMMIT_INTERVAL = Duration.ofMillis(250);
+    private static final int ABORT_EVERY = 5;
+    private static final int BURST = 21;
+    private static final Duration BURST_INTERVAL = Duration.ofMillis(900);
+    private static final Duration COMMIT_INTERVAL = Duration.ofMillis(500);
 
     private final Properties client = new Properties();
     private final String name;
@@ -56,9 +57,8 @@ public class Bank {
 
     public static void main(String[] args) throws IOException {
         Bank bank = new Bank(args[0], args[2]);
-        for (int partition = 0; partition < PARTITIONS; partition++) {
-            bank.startStage("booking", "transfers", List.of(partition), bank::book);
-        }
+        bank.startStage("booking", "transfers", List.of(0, 1), bank::book);
+        bank.startStage("booking", "transfers", List.of(2), bank::book);
         bank.startStreams(args[1]);
         bank.startStage("printing", "balances", List.of(0, 1, 2), bank::print);
         bank.transfer(args[3], Integer.parseInt(args[4]));
@@ -67,6 +67,7 @@ public class Bank {
     private Properties config(Map<String, Object> own) {
         Properties config = new Properties();
         config.putAll(client);
+        config.putAll(Map.of("linger.ms", 50, "enable.metrics.push", false));
         config.putAll(own);
         return config;
     }
@@ -81,7 +82,9 @@ public class Bank {
                 int from = i % ACCOUNTS;
                 int to = (from + 1 + i % (ACCOUNTS - 1)) % ACCOUNTS;
                 producer.send(new ProducerRecord<>(name + "-transfers", i % PARTITIONS, null, prefix + i + " " + from + " " + to + " " + (i + 1)));
-                LockSupport.parkNanos(TRANSFER_INTERVAL.toNanos());
+                if (i % BURST == BURST - 1) {
+                    LockSupport.parkNanos(BURST_INTERVAL.toNanos());
+                }
             }
         }
     }
@@ -131,13 +134,14 @@ public class Bank {
                 producer.sendOffsetsToTransaction(new HashMap<>(records.nextOffsets()), consumer.groupMetadata());
                 producer.flush();
                 // The transaction stays open, so that a kill is likely to interrupt it.
-                LockSupport.parkNanos(COMMIT_INTERVAL.toNanos());
+                LockSupport.parkNanos(COMMIT_INTERVAL.toNanos() / 2);
                 committed = transactions % ABORT_EVERY != 0;
                 if (committed) {
                     producer.commitTransaction();
                 } else {
                     producer.abortTransaction();
                 }
+                LockSupport.parkNanos(COMMIT_INTERVAL.toNanos() / 2);
             }
         }
     }

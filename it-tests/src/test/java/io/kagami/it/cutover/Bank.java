@@ -34,7 +34,7 @@ final class Bank implements AutoCloseable {
     /** Enough to use every partition and every account, so that all earlier work precedes one of them. */
     private static final int LAST_TRANSFERS = 42;
 
-    private static final List<String> OWN_TOPICS = List.of("transfers", "entries", "balances", "statements");
+    static final List<String> OWN_TOPICS = List.of("transfers", "entries", "balances", "statements");
 
     private final String name;
     private final List<String> classPath;
@@ -114,7 +114,7 @@ final class Bank implements AutoCloseable {
     private void start(Side side, int transfers) throws IOException {
         Path dir = TestDirs.fresh(name + "-" + ++starts);
         ClientProperties config = clients.get(side)
-                .with("repartition.purge.interval.ms", System.getProperty("consistent.purge.ms", "1000"));
+                .with("repartition.purge.interval.ms", System.getProperty("consistent.purge.ms", "30000"));
         process = new ApplicationProcess(
                 dir,
                 classPath,

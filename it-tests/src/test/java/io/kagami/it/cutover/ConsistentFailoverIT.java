@@ -148,9 +148,10 @@ class ConsistentFailoverIT {
         assertReceiptsHaveCut(bank, victim % NODES.size() + 1);
 
         bank.startLastTransfers(Side.KAGAMI);
-        assertExact(bank.finish(Side.KAGAMI), early);
-        say("restarting Kafka and the node");
+        CompletableFuture<Bank.Books> books = CompletableFuture.supplyAsync(() -> bank.finish(Side.KAGAMI));
+        // Kafka takes about as long to start as the applications take to finish.
         clusters.kafka().process().resumeAll();
+        assertExact(books.join(), early);
         clusters.restart(Side.KAGAMI, victim);
         clusters.awaitInSync(Side.KAFKA);
     }
@@ -188,27 +189,25 @@ class ConsistentFailoverIT {
         }
     }
 
-    /** As after a false alarm, the applications continue on Kafka, and Kagami discards their work. */
-    private void restore(Bank bank) throws IOException {
-        bank.start(Side.KAFKA);
+    /** Kagami discards the applications' work, and gets what only Kafka had. */
+    private void restore(Bank bank) {
+        abortOpenTransactionsOnKafka();
         mirrors.run("restore", bank.topics());
         mirrors.run("verify", bank.topics());
-        bank.awaitStatements(Side.KAFKA);
         awaitCut();
     }
 
-    /** The applications still run on Kafka during this failover, so they leave a tail there. */
+    /** The applications continue from the restored records and offsets. One topic gets a tail on Kafka, so the push must recreate it. */
     private void failBack(Bank bank, List<String> early) throws IOException {
         mirrors.run("failover", ALL, "--consistent");
-        bank.close();
         assertReceiptsHaveCut(bank, 1);
+        Fill.one(clusters.kafka().plaintext(), bank.topics().get(random.nextInt(Bank.OWN_TOPICS.size())));
         TestAcls.create(clusters.kafka().admin(), PUSH_ACLS);
         bank.startLastTransfers(Side.KAGAMI);
         Bank.Books onKagami = bank.finish(Side.KAGAMI);
         assertExact(onKagami, early);
 
         clusters.kafka().awaitMetadata();
-        abortOpenTransactionsOnKafka();
         mirrors.run("push", bank.topics(), "--recreate");
         mirrors.run("handover", bank.topics(), "--timeout", "2m");
         TestAcls.delete(clusters.kafka().admin(), PUSH_ACLS);
@@ -219,6 +218,7 @@ class ConsistentFailoverIT {
         Eventually.succeeds(PATIENCE, () -> assertThat(bank.books(Side.KAGAMI)).isEqualTo(onKafka));
     }
 
+    /** The killed applications have left them, and their timeout is long. */
     private void abortOpenTransactionsOnKafka() {
         Eventually.succeeds(PATIENCE, () -> {
             List<String> open = Fill.get(clusters.kafka()
