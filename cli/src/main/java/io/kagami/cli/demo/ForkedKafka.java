@@ -58,7 +58,7 @@ public final class ForkedKafka implements AutoCloseable {
     /**
      * What a secured cluster needs in addition to broker properties.
      *
-     * @param listeners opened by node 1 in addition to its PLAINTEXT listener
+     * @param listeners opened in addition to the PLAINTEXT listeners
      * @param jvmOptions added to the command line of every broker
      * @param jars added to the class path
      */
@@ -67,7 +67,12 @@ public final class ForkedKafka implements AutoCloseable {
     }
 
     /** A listener that binds to 127.0.0.1 and is advertised as localhost, because Kerberos needs a host name. */
-    public record Listener(String name, String securityProtocol, int port) {
+    public record Listener(int node, String name, String securityProtocol, int port) {
+        /** A listener of node 1. */
+        public Listener(String name, String securityProtocol, int port) {
+            this(1, name, securityProtocol, port);
+        }
+
         public String address() {
             return "localhost:" + port;
         }

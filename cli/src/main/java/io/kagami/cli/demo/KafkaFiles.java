@@ -138,8 +138,8 @@ final class KafkaFiles {
         List<String> advertised = new ArrayList<>(bound);
         List<String> protocols = new ArrayList<>(List.of("CONTROLLER:PLAINTEXT", "PLAINTEXT:PLAINTEXT"));
         bound.addAll(notAdvertised);
-        if (node == 1) {
-            for (ForkedKafka.Listener listener : options.extensions().listeners()) {
+        for (ForkedKafka.Listener listener : options.extensions().listeners()) {
+            if (listener.node() == node) {
                 bound.add(listener.name() + "://127.0.0.1:" + listener.port());
                 advertised.add(listener.name() + "://" + listener.address());
                 protocols.add(listener.name() + ":" + listener.securityProtocol());

@@ -10,8 +10,6 @@ import io.kagami.it.support.Fill;
 import io.kagami.it.support.Ports;
 import io.kagami.it.support.RawKafka;
 import io.kagami.it.support.TestDirs;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -111,36 +109,28 @@ public final class SecuredKafka implements AutoCloseable {
     public void start(List<String> jvmOptions, List<Path> jars) {
         List<String> options = new ArrayList<>(jvmOptions);
         options.add("-Djava.rmi.server.hostname=127.0.0.1");
+        List<Listener> all = new ArrayList<>(listeners.values());
+        for (int node = 2; node <= brokers; node++) {
+            for (Listener first : listeners.values()) {
+                Listener other = new Listener(node, first.name(), first.securityProtocol(), Ports.free());
+                all.add(other);
+                addresses.put(first.name(), addresses.get(first.name()) + "," + other.address());
+            }
+        }
         kafka = ForkedKafka.start(new ForkedKafka.Options(
                 version,
                 brokers,
                 dir,
                 props,
                 "512m",
-                new ForkedKafka.Extensions(List.copyOf(listeners.values()), options, jars)));
+                new ForkedKafka.Extensions(all, options, jars)));
         admin = Fill.admin(plaintext());
     }
 
-    /** Starts several brokers. Only the first is created with the secured listeners; the others get them in a rolling restart. */
-    public void startCluster(int count) throws IOException {
+    /** Starts several brokers, each with all listeners. */
+    public void startCluster(int count) {
         brokers = count;
         start();
-        for (int node = 2; node <= count; node++) {
-            Path file = dir.resolve("node" + node + ".properties");
-            String config = Files.readString(file);
-            for (Listener listener : listeners.values()) {
-                int port = Ports.free();
-                addresses.put(listener.name(), addresses.get(listener.name()) + ",localhost:" + port);
-                config = config.replaceFirst("(?m)^listeners=.*", "$0," + listener.name() + "://127.0.0.1:" + port)
-                        .replaceFirst("(?m)^advertised.listeners=.*", "$0," + listener.name() + "://localhost:" + port)
-                        .replaceFirst(
-                                "(?m)^listener.security.protocol.map=.*",
-                                "$0," + listener.name() + ":" + listener.securityProtocol());
-            }
-            kafka.stop(node);
-            Files.writeString(file, config);
-            kafka.resume(node);
-        }
     }
 
     public ForkedKafka process() {
