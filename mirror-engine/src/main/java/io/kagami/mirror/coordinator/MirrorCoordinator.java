@@ -33,6 +33,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.MirrorPeers;
@@ -343,7 +344,12 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<Void> beforeWritable(List<FinalLog> logs) {
-        return cuts.beforeWritable(logs);
+        return cuts.beforeWritable(logs).thenCompose(done -> syncs.passOffsetGaps(logs));
+    }
+
+    @Override
+    public CompletionStage<Map<MirrorPartition, OffsetGap>> gapsOf(List<MirrorPartition> partitions) {
+        return receipts.gaps().of(partitions);
     }
 
     @Override
