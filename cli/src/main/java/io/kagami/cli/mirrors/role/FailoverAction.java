@@ -40,7 +40,7 @@ public final class FailoverAction extends StopAction {
 
     @Option(
             names = "--offset-gap",
-            paramLabel = "N|auto",
+            paramLabel = "N",
             converter = OffsetGapConverter.class,
             description =
                     "Skip N offsets above the source's last known end, for consumers that store their own offsets, such as Flink. 'auto' estimates N.")
@@ -81,12 +81,22 @@ public final class FailoverAction extends StopAction {
     }
 
     @Override
+    protected String question() {
+        return consistent ? "Truncate to the cut and fail over" : super.question();
+    }
+
+    @Override
     protected MirrorTopicsRequest request(List<String> options) {
         return super.request(options).withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap);
     }
 
     @Override
     protected Optional<String> consequence() {
+        if (consistent) {
+            return Optional.of(
+                    "Mirroring stops, the logs are truncated to the consistent cut, and the topics become writable. "
+                            + "Records beyond the cut, also plain ones, and records that are not mirrored yet will be missing on the destination.");
+        }
         return Optional.of(
                 "Mirroring stops and the topics become writable. Records that are not mirrored yet will be missing on the destination. "
                         + "If a topic is forwarded, its producers on Kagami keep running, and their records no longer reach the source.");
