@@ -55,7 +55,8 @@ final class CutRow implements Row {
                 KagamiServer plain = KagamiServer.start(lab.dir("kagami"), lab.options(), NAME + "-off-" + run);
                 KagamiServer cutting = KagamiServer.start(lab.dir("kagami-cut"), lab.options(), NAME + "-" + run);
                 Operator operator = new Operator(cutting.bootstrap());
-                Transactions load = new Transactions(source.bootstrap(), lab.options().recordBytes())) {
+                Transactions load =
+                        new Transactions(source.bootstrap(), lab.options().recordBytes())) {
             plain.mirror(source.bootstrap(), Transactions.TOPICS);
             cutting.mirror(
                     Map.of("bootstrap.servers", source.bootstrap(), "failover.consistent", "true"),

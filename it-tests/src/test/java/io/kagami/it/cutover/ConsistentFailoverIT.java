@@ -16,24 +16,24 @@ import io.kagami.it.support.Seed;
 import io.kagami.it.support.Sources;
 import io.kagami.it.support.security.TestAcls;
 import io.kagami.protocol.PrivateApi;
-import java.util.HashSet;
-import org.apache.kafka.clients.admin.TransactionState;
-import org.apache.kafka.clients.admin.ListTransactionsOptions;
-import java.util.stream.Collectors;
-import org.apache.kafka.clients.admin.TransactionListing;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.junit.jupiter.api.Test;
 
@@ -47,9 +47,8 @@ class ConsistentFailoverIT {
     private static final List<String> ALL = List.of("all");
     private static final List<Integer> NODES = List.of(1, 2, 3);
     private static final int SESSION_MS = 4_000;
-    private static final Map<String, String> SHORT_TIMEOUTS = Map.of(
-            "broker.session.timeout.ms", Integer.toString(SESSION_MS),
-            "group.min.session.timeout.ms", "1000");
+    private static final Map<String, String> SHORT_TIMEOUTS =
+            Map.of("broker.session.timeout.ms", Integer.toString(SESSION_MS), "group.min.session.timeout.ms", "1000");
     private static final String[] PUSH_ACLS = {
         "ALLOW kagami WRITE TOPIC bank*",
         "ALLOW kagami ALTER_CONFIGS TOPIC bank*",
@@ -95,7 +94,8 @@ class ConsistentFailoverIT {
                     failBack(bank, early);
                     removeMirrorAndTopics(bank);
                 }
-                say("run " + run + " has passed in " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began) + " s");
+                say("run " + run + " has passed in " + TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - began)
+                        + " s");
             }
         }
     }
@@ -223,8 +223,8 @@ class ConsistentFailoverIT {
         Eventually.succeeds(PATIENCE, () -> {
             List<String> open = Fill.get(clusters.kafka()
                             .admin()
-                            .listTransactions(new ListTransactionsOptions()
-                                    .filterStates(List.of(TransactionState.ONGOING)))
+                            .listTransactions(
+                                    new ListTransactionsOptions().filterStates(List.of(TransactionState.ONGOING)))
                             .all())
                     .stream()
                     .map(TransactionListing::transactionalId)
@@ -253,15 +253,14 @@ class ConsistentFailoverIT {
 
     private void assertReceiptsHaveCut(Bank bank, int node) {
         try (Operator operator = clusters.operator(node)) {
-            assertThat(bank.topics())
-                    .map(operator::receipts)
-                    .allSatisfy(receipts -> assertThat(receipts).isNotEmpty().allMatch(each -> each.get("cut") != null));
+            assertThat(bank.topics()).map(operator::receipts).allSatisfy(receipts -> assertThat(receipts)
+                    .isNotEmpty()
+                    .allMatch(each -> each.get("cut") != null));
             say("the ledger has "
                     + bank.topics().stream()
                             .flatMap(topic -> operator.ledger(topic).stream())
                             .map(entry -> entry.get("kind"))
-                            .collect(Collectors.groupingBy(
-                                    kind -> kind, Collectors.counting())));
+                            .collect(Collectors.groupingBy(kind -> kind, Collectors.counting())));
         }
     }
 

@@ -118,12 +118,7 @@ public final class SecuredKafka implements AutoCloseable {
             }
         }
         kafka = ForkedKafka.start(new ForkedKafka.Options(
-                version,
-                brokers,
-                dir,
-                props,
-                "512m",
-                new ForkedKafka.Extensions(all, options, jars)));
+                version, brokers, dir, props, "512m", new ForkedKafka.Extensions(all, options, jars)));
         admin = Fill.admin(plaintext());
     }
 
