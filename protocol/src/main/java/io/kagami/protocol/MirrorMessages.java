@@ -140,6 +140,7 @@ public final class MirrorMessages {
      * @param timeoutMs of a drain or a handover, or null
      * @param maxLagMs the lag that a check accepts, or null
      * @param offsetGap the offsets that a failover skips, or null for an estimate. It needs the option {@code offset-gap}, which an earlier release refuses.
+     * @param latestOffsets stands for the option {@code latest-offsets}, which earlier releases would refuse although they do what it asks
      */
     public record MirrorTopicsRequest(
             String mirror,
@@ -149,7 +150,8 @@ public final class MirrorMessages {
             @Tag(0) String operationId,
             @Tag(1) Long timeoutMs,
             @Tag(2) Long maxLagMs,
-            @Tag(3) Long offsetGap)
+            @Tag(3) Long offsetGap,
+            @Tag(4) boolean latestOffsets)
             implements MirrorRequest {
         /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
@@ -172,16 +174,31 @@ public final class MirrorMessages {
                 String operationId,
                 Long timeoutMs,
                 Long maxLagMs) {
-            this(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, null);
+            this(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, null, false);
         }
 
         public MirrorTopicsRequest withOffsetGap(Long offsets) {
-            return new MirrorTopicsRequest(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsets);
+            return new MirrorTopicsRequest(
+                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsets, latestOffsets);
         }
 
-        /** Moves the numbers among the options to their fields. */
+        public MirrorTopicsRequest withLatestOffsets(boolean latest) {
+            return new MirrorTopicsRequest(
+                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsetGap, latest);
+        }
+
+        /** Includes the option that has a field of its own. */
+        public List<String> allOptions() {
+            List<String> all = new ArrayList<>(options);
+            if (latestOffsets) {
+                all.add("latest-offsets");
+            }
+            return all;
+        }
+
+        /** Moves the numbers among the options to their fields, and {@code latestOffsets} to the options. */
         public MirrorTopicsRequest normalized() {
-            List<String> flags = new ArrayList<>(options);
+            List<String> flags = allOptions();
             return new MirrorTopicsRequest(
                     mirror,
                     topics,
@@ -190,7 +207,8 @@ public final class MirrorMessages {
                     operationId,
                     take(flags, TIMEOUT_OPTION, timeoutMs),
                     take(flags, MAX_LAG_OPTION, maxLagMs),
-                    offsetGap);
+                    offsetGap,
+                    false);
         }
 
         private static Long take(List<String> options, String prefix, Long field) {

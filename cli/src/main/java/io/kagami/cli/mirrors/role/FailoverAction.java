@@ -39,6 +39,12 @@ public final class FailoverAction extends StopAction {
     private boolean consistent;
 
     @Option(
+            names = "--latest-offsets",
+            description =
+                    "Leave the groups at their latest synced offsets. They repeat less, but can skip work whose output is not mirrored.")
+    private boolean latestOffsets;
+
+    @Option(
             names = "--offset-gap",
             paramLabel = "N",
             converter = OffsetGapConverter.class,
@@ -87,7 +93,9 @@ public final class FailoverAction extends StopAction {
 
     @Override
     protected MirrorTopicsRequest request(List<String> options) {
-        return super.request(options).withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap);
+        return super.request(options)
+                .withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap)
+                .withLatestOffsets(latestOffsets);
     }
 
     @Override
