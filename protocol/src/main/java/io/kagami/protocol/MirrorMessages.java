@@ -3,6 +3,7 @@ package io.kagami.protocol;
 import io.kagami.protocol.Layout.Inline;
 import io.kagami.protocol.Layout.Nullable;
 import io.kagami.protocol.Layout.Tag;
+import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.MirrorHealth;
@@ -139,6 +140,7 @@ public final class MirrorMessages {
      * @param timeoutMs of a drain or a handover, or null
      * @param maxLagMs the lag that a check accepts, or null
      * @param offsetGap the offsets that a failover skips, or null for an estimate. It needs the option {@code offset-gap}, which an earlier release refuses.
+     * @param latestOffsets stands for the option {@code latest-offsets}, which earlier releases would refuse although they do what it asks
      */
     public record MirrorTopicsRequest(
             String mirror,
@@ -148,7 +150,8 @@ public final class MirrorMessages {
             @Tag(0) String operationId,
             @Tag(1) Long timeoutMs,
             @Tag(2) Long maxLagMs,
-            @Tag(3) Long offsetGap)
+            @Tag(3) Long offsetGap,
+            @Tag(4) boolean latestOffsets)
             implements MirrorRequest {
         /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
@@ -171,16 +174,31 @@ public final class MirrorMessages {
                 String operationId,
                 Long timeoutMs,
                 Long maxLagMs) {
-            this(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, null);
+            this(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, null, false);
         }
 
         public MirrorTopicsRequest withOffsetGap(Long offsets) {
-            return new MirrorTopicsRequest(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsets);
+            return new MirrorTopicsRequest(
+                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsets, latestOffsets);
         }
 
-        /** Moves the numbers among the options to their fields. */
+        public MirrorTopicsRequest withLatestOffsets(boolean latest) {
+            return new MirrorTopicsRequest(
+                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsetGap, latest);
+        }
+
+        /** Includes the option that has a field of its own. */
+        public List<String> allOptions() {
+            List<String> all = new ArrayList<>(options);
+            if (latestOffsets) {
+                all.add("latest-offsets");
+            }
+            return all;
+        }
+
+        /** Moves the numbers among the options to their fields, and {@code latestOffsets} to the options. */
         public MirrorTopicsRequest normalized() {
-            List<String> flags = new ArrayList<>(options);
+            List<String> flags = allOptions();
             return new MirrorTopicsRequest(
                     mirror,
                     topics,
@@ -189,7 +207,8 @@ public final class MirrorMessages {
                     operationId,
                     take(flags, TIMEOUT_OPTION, timeoutMs),
                     take(flags, MAX_LAG_OPTION, maxLagMs),
-                    offsetGap);
+                    offsetGap,
+                    false);
         }
 
         private static Long take(List<String> options, String prefix, Long field) {
@@ -613,6 +632,7 @@ public final class MirrorMessages {
     /**
      * @param lagMs the largest of the checked partitions, or -1 if one is unknown
      * @param offsetsAgeMs since the group offsets were last synced; -1 if that is unknown, null if the mirror syncs none
+     * @param cut null if the mirror keeps none
      */
     public record CheckClusterMirrorResponse(
             short errorCode,
@@ -621,11 +641,23 @@ public final class MirrorMessages {
             int partitions,
             long lagMs,
             List<MirrorFinding> findings,
-            @Tag(0) Long offsetsAgeMs)
+            @Tag(0) Long offsetsAgeMs,
+            @Tag(1) CutStatus cut)
             implements ResponseBody {
+        public CheckClusterMirrorResponse(
+                short errorCode,
+                String errorMessage,
+                int topics,
+                int partitions,
+                long lagMs,
+                List<MirrorFinding> findings,
+                Long offsetsAgeMs) {
+            this(errorCode, errorMessage, topics, partitions, lagMs, findings, offsetsAgeMs, null);
+        }
+
         public CheckClusterMirrorResponse with(String otherMessage, List<MirrorFinding> otherFindings) {
             return new CheckClusterMirrorResponse(
-                    errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs);
+                    errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs, cut);
         }
     }
 

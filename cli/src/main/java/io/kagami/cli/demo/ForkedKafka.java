@@ -58,7 +58,7 @@ public final class ForkedKafka implements AutoCloseable {
     /**
      * What a secured cluster needs in addition to broker properties.
      *
-     * @param listeners opened by node 1 in addition to its PLAINTEXT listener
+     * @param listeners opened in addition to the PLAINTEXT listeners
      * @param jvmOptions added to the command line of every broker
      * @param jars added to the class path
      */
@@ -67,7 +67,12 @@ public final class ForkedKafka implements AutoCloseable {
     }
 
     /** A listener that binds to 127.0.0.1 and is advertised as localhost, because Kerberos needs a host name. */
-    public record Listener(String name, String securityProtocol, int port) {
+    public record Listener(int node, String name, String securityProtocol, int port) {
+        /** A listener of node 1. */
+        public Listener(String name, String securityProtocol, int port) {
+            this(1, name, securityProtocol, port);
+        }
+
         public String address() {
             return "localhost:" + port;
         }
@@ -188,6 +193,12 @@ public final class ForkedKafka implements AutoCloseable {
         awaitReady(node, 1);
     }
 
+    /** Starts all stopped or killed nodes of a KRaft cluster together, because none becomes ready without a quorum. */
+    public void resumeAll() {
+        IntStream.rangeClosed(1, brokers()).filter(node -> !running(node)).forEach(this::spawn);
+        IntStream.rangeClosed(1, brokers()).forEach(node -> awaitReady(node, brokers()));
+    }
+
     /**
      * Runs a command-line tool of this Kafka version.
      *
@@ -204,6 +215,24 @@ public final class ForkedKafka implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException("Cannot run " + mainClass + " with its output in " + stdout, e);
         }
+    }
+
+    /**
+     * Starts a program among our resources from its source file, on the jars of this Kafka version.
+     *
+     * @param name of the child and its log
+     */
+    ChildJvm startProgram(String resource, String name, List<String> args) {
+        Path file = options.dir().resolve(resource);
+        try {
+            Files.write(file, KafkaJars.resource(resource));
+        } catch (IOException e) {
+            throw new UncheckedIOException("Cannot write " + file, e);
+        }
+        return ChildJvm.start(
+                name,
+                ChildJvm.java(files.jvmOptions("256m", "-tool"), classPath, file.toString(), args),
+                files.log(name));
     }
 
     /** Stops every node cleanly, then ZooKeeper. */

@@ -7,6 +7,7 @@ import io.kagami.mirror.coordinator.forward.ForwardCommand;
 import io.kagami.mirror.coordinator.forward.ForwardReport;
 import io.kagami.mirror.coordinator.forward.ForwardReports;
 import io.kagami.mirror.coordinator.forward.Switchovers;
+import io.kagami.mirror.coordinator.inspect.CutWatch;
 import io.kagami.mirror.coordinator.inspect.Descriptions;
 import io.kagami.mirror.coordinator.inspect.ReadinessCheck;
 import io.kagami.mirror.coordinator.inspect.SourceInspection;
@@ -60,6 +61,7 @@ import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.SyncNotes;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -82,6 +84,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final Discovery discovery;
     private final Receipts receipts;
     private final ConsistentCuts cuts;
+    private final CutWatch cutWatch;
     private final LagMemory lags;
     private final LagCheckpoints checkpoints;
     private final DrainWatch drainWatch;
@@ -99,13 +102,14 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.mirror = mirror;
         this.source = source;
         this.leaders = new PartitionLeaders(mirror, peers);
-        this.syncs = new Syncs(mirror, source, leaders, configs);
+        this.lags = new LagMemory(mirror);
+        this.syncs = new Syncs(mirror, source, leaders, configs, lags::nowMs);
         this.starter =
                 new TopicStarter(mirror, source, leaders::previewTruncation, configs.sourceConfigs(), syncs.aclGate());
         this.discovery = new Discovery(mirror, source, leaders, starter);
-        this.lags = new LagMemory(mirror);
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
+        this.cutWatch = new CutWatch(mirror, cuts);
         this.receipts = new Receipts(mirror, source, leaders, syncs, lags, cuts, this::onReceipt);
         this.drainWatch = new DrainWatch(mirror, source, receipts);
 
@@ -120,14 +124,15 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.descriptions = new Descriptions(mirror, source, receipts);
     }
 
-    public void begin(LagStore.Checkpoint storedLag) {
+    public void begin(LagStore.Checkpoint storedLag, Map<String, ByteBuffer> coveredRows) {
         checkpoints.begin(storedLag);
         discovery.run();
         receipts.begin();
         drainWatch.schedule();
         Defects.review(mirror, leaders);
-        syncs.begin();
+        syncs.begin(coveredRows);
         cuts.configured();
+        cutWatch.configured();
         operations.resume();
         onMetadata();
     }
@@ -148,6 +153,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         syncs.configured();
         discovery.configured();
         cuts.configured();
+        cutWatch.configured();
     }
 
     @Override
@@ -395,6 +401,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         operations.close();
         receipts.close();
         cuts.close();
+        cutWatch.close();
         syncs.close();
     }
 }

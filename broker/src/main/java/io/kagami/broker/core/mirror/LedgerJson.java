@@ -124,6 +124,9 @@ public final class LedgerJson {
                             "counted",
                             receipt.cut().counted())));
         }
+        if (receipt.cutMissed()) {
+            map.put("cutMissed", true);
+        }
         map.put(
                 "partitions",
                 receipt.partitions().stream().map(LedgerJson::partition).toList());
@@ -133,6 +136,9 @@ public final class LedgerJson {
         }
         if (receipt.offsetsAgeMs() != null) {
             map.put("offsetsAgeMs", receipt.offsetsAgeMs());
+        }
+        if (!receipt.maySkip().isEmpty()) {
+            map.put("maySkip", receipt.maySkip());
         }
         if (!receipt.differences().isEmpty()) {
             map.put("differences", receipt.differences());
@@ -263,7 +269,9 @@ public final class LedgerJson {
                         in.has("handover") && in.flag("handover"),
                         in.has("cut")
                                 ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
-                                : null));
+                                : null,
+                        in.has("cutMissed") && in.flag("cutMissed"),
+                        in.texts("maySkip")));
     }
 
     private static PartitionReceipt readPartition(Fields in) {

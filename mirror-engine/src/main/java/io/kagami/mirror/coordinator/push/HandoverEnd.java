@@ -162,6 +162,8 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                 groups.omitted(),
                 null,
                 true,
-                null);
+                null,
+                false,
+                List.of());
     }
 }
