@@ -58,7 +58,7 @@ public final class CutAudit {
         MISSED,
         /** A topic was started again before the claim of its receipt could be checked. */
         UNCHECKED,
-        /** The plain pipeline was checked after a failover whose receipts allow no skipped input. */
+        /** The plain pipeline was checked after an ordinary failover whose receipt allows no skipped input. */
         COVERED
     }
 
@@ -192,11 +192,25 @@ public final class CutAudit {
         Map<TopicPartition, Snapshot> found = new LinkedHashMap<>(snapshots);
         found.replaceAll((partition, snapshot) -> snapshot.withoutGap(
                 stop.receipts.get(partition.topic()).partitions().get(partition.partition())));
-        stop.claim().ifPresent(cut -> judgeCut(stop, cut, found));
+        Verdicts verdicts = new Verdicts(pipelines, found);
+        stop.claim().ifPresent(cut -> judgeCut(stop, cut, verdicts));
+        stop.receipts.values().stream()
+                .filter(receipt -> receipt.maySkip().isEmpty())
+                .forEach(receipt -> judgeCoverage(stop, receipt, verdicts));
     }
 
-    private void judgeCut(Stop stop, Receipt.Cut cut, Map<TopicPartition, Snapshot> found) {
-        Verdicts verdicts = new Verdicts(pipelines, found);
+    private void judgeCoverage(Stop stop, Receipt receipt, Verdicts verdicts) {
+        List<Unit> skipped = verdicts.skipped(receipt.topic()).toList();
+        world.auditor.require(
+                skipped.isEmpty(),
+                Invariant.GROUP_OFFSETS,
+                () -> "The output of " + skipped + " is missing and its input is skipped, despite " + receipt);
+        if (!stop.consistent && receipt.topic().equals(Pipelines.TICKS) && stop.receipts.containsKey(Pipelines.COPIES)) {
+            facts.add(Fact.COVERED);
+        }
+    }
+
+    private void judgeCut(Stop stop, Receipt.Cut cut, Verdicts verdicts) {
         require(stop, verdicts.faults().isEmpty(), () -> String.join("\n", verdicts.faults()));
         // A transaction without offsets may lie wholly in paused partitions, for which the cut does not wait.
         verdicts.dropped()

@@ -49,6 +49,25 @@ final class Verdicts {
         return pipelines.units().stream().filter(dropped::containsKey);
     }
 
+    /**
+     * The steps whose input a group has passed although their output is missing. A changelog does not count: the source may have compacted it before it
+     * was copied.
+     */
+    Stream<Unit> skipped(String inputTopic) {
+        return pipelines.units().stream()
+                .filter(unit -> unit.isCommitted()
+                        && unit.offsets.entrySet().stream()
+                                .anyMatch(each -> each.getKey().topic().equals(inputTopic)
+                                        && hasPassed(unit.group, each.getKey(), each.getValue())))
+                .filter(unit -> unit.outputs.stream()
+                        .anyMatch(output -> !output.partition.topic().equals(Pipelines.CHANGELOG) && isMissing(output)));
+    }
+
+    private boolean hasPassed(String group, TopicPartition partition, long offset) {
+        long position = found.get(partition).position(group);
+        return position >= offset && !isExpired(partition, position);
+    }
+
     /** Whether the changelog lacks a record of a kept transaction. */
     boolean hasCompactedRecords() {
         return kept.keySet().stream()
@@ -97,7 +116,7 @@ final class Verdicts {
                 String evidence = "its group resumes " + partition + " at " + position;
                 if (position < offset) {
                     dropped.putIfAbsent(unit, evidence);
-                } else if (!isExpired(partition, position)) {
+                } else if (hasPassed(unit.group, partition, offset)) {
                     kept.putIfAbsent(unit, evidence);
                 }
             }

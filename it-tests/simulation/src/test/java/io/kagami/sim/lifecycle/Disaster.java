@@ -2,7 +2,6 @@ package io.kagami.sim.lifecycle;
 
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.sim.cut.StopKiller;
-import io.kagami.sim.fault.Fault;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.world.Invariant;
 import java.util.List;
@@ -12,7 +11,7 @@ import java.util.Random;
 final class Disaster {
     private static final int ATTEMPTS = 3;
     private static final int RETRY_MS = 1_500;
-    private static final int STOP_MS = 400;
+    private static final int STOP_MS = 150;
 
     private final LifecycleWorld world;
     private final Commands commands;
@@ -39,26 +38,30 @@ final class Disaster {
         }
         world.mirror.run(random.nextInt(RETRY_MS));
         Command command = random.nextInt(8) == 0 ? Command.FAILOVER : Command.CONSISTENT;
-        aimFault();
+        boolean kills = random.nextBoolean();
+        if (kills) {
+            killer.aim(
+                    Mix.pick(random, StopKiller.FAILPOINTS),
+                    Mix.pick(random, List.of(StopKiller.Victim.values())),
+                    random.nextInt(3));
+        }
         for (int attempt = 0; attempt < ATTEMPTS && !mirrored().isEmpty(); attempt++) {
             world.mirror.run((long) attempt * RETRY_MS);
             Order order = new Order(command, mirrored(), world.failoverOptions(command, random.nextBoolean() ? Order.SMALL_GAP : Order.ESTIMATED_GAP), Order.TIMEOUT_MS);
             commands.start(attempt > 0 && random.nextBoolean() ? order.with("force") : order);
+            if (attempt == 0 && !kills) {
+                world.mirror.run(random.nextInt(STOP_MS));
+                startFault();
+            }
             world.simulated.scheduler().awaitUntil(Order.TIMEOUT_MS, () -> commands.areIdle() || mirrored().isEmpty());
         }
         world.simulated.scheduler().awaitUntil(RETRY_MS, commands::areIdle);
     }
 
-    private void aimFault() {
-        List<Fault> kinds = world.mix.faults().stream().sorted().toList();
-        if (random.nextBoolean()) {
-            killer.aim(
-                    Mix.pick(random, StopKiller.FAILPOINTS),
-                    Mix.pick(random, List.of(StopKiller.Victim.values())),
-                    random.nextInt(3));
-        } else if (!kinds.isEmpty()) {
-            Fault fault = Mix.pick(random, kinds);
-            world.source.env.after(random.nextInt(STOP_MS), () -> faults.start(fault));
+    /** One of those that the seed has chosen, if there are any. */
+    void startFault() {
+        if (!world.mix.faults().isEmpty()) {
+            faults.start(Mix.pick(random, world.mix.faults().stream().sorted().toList()));
         }
     }
 

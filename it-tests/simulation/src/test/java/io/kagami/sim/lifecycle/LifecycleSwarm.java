@@ -28,7 +28,6 @@ final class LifecycleSwarm {
     private static final int FAULTS_MS = 30_000;
 
     private static final int BRIEF_STEPS = 4;
-    private static final int BRIEF_FAULTS_MS = 3_000;
 
     /** Discovery and the syncs have followed the last command by then. */
     private static final long SETTLE_MS = 2_500;
@@ -90,6 +89,7 @@ final class LifecycleSwarm {
             } else {
                 swarm.run();
             }
+            System.out.println("DEBUGT " + mix.nodes() + " " + simulated.scheduler().nowMs() + " " + ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis()); // DEBUG
             tally.add(seed, swarm.cutFacts());
         });
     }
@@ -129,10 +129,10 @@ final class LifecycleSwarm {
     private void failOverSoon(Disaster disaster) {
         world.pipelines.delayFetches(Mix.pick(random, List.of(0, 1_000, 2_000)));
         world.mirror.run(SETTLE_MS);
-        int faultsFrom = random.nextInt(BRIEF_STEPS);
+        world.simulated.nodes().forEach(node -> node.metadata().slow(mix.metadataFlushMs()));
         for (int step = 0; step < BRIEF_STEPS; step++) {
-            if (step == faultsFrom) {
-                startFaults(BRIEF_FAULTS_MS);
+            if (random.nextInt(BRIEF_STEPS) == 0) {
+                disaster.startFault();
             }
             step();
         }
@@ -165,7 +165,7 @@ final class LifecycleSwarm {
         int faultsFrom = random.nextInt(STEPS * 2 / 3);
         for (int step = 0; step < STEPS; step++) {
             if (step == faultsFrom) {
-                startFaults(FAULTS_MS);
+                startFaults();
             }
             step();
         }
@@ -191,8 +191,10 @@ final class LifecycleSwarm {
 
     private void startApplications() {
         for (Write.Kind kind : Write.Kind.values()) {
-            KagamiProducer producer = new KagamiProducer(world, history, kind);
-            traffic.start(producer.applications.client.process(), producer::step);
+            if (!brief) {
+                KagamiProducer producer = new KagamiProducer(world, history, kind);
+                traffic.start(producer.applications.client.process(), producer::step);
+            }
             traffic.start(
                     world.simulated.newMachine("direct " + kind).newProcess("direct " + kind),
                     new SourceProducer(world, history, traffic, kind)::step);
@@ -203,11 +205,11 @@ final class LifecycleSwarm {
         }
     }
 
-    private void startFaults(int durationMs) {
+    private void startFaults() {
         faultsRun = true;
         world.source.env.after(0, () -> {
             world.simulated.nodes().forEach(node -> node.metadata().slow(mix.metadataFlushMs()));
-            faults.run(durationMs);
+            faults.run(FAULTS_MS);
             faults.end();
             faults.corruption().heal();
             faultsRun = false;

@@ -92,6 +92,9 @@ final class LifecycleWorld {
         if ((command == Command.FAILOVER || command == Command.CONSISTENT) && random.nextInt(5) == 0) {
             options.add(gap);
         }
+        if (command == Command.FAILOVER && random.nextInt(5) == 0) {
+            options.add("latest-offsets");
+        }
         return options;
     }
 
