@@ -47,7 +47,6 @@ record Order(Command command, List<String> topics, List<String> options, long ti
                         .toList(),
                 operationId,
                 command.hasTimeout() ? timeoutMs : null,
-                null,
-                options.contains(SMALL_GAP) ? 30L : null);
+                null).withOffsetGap(options.contains(SMALL_GAP) ? 30L : null);
     }
 }
