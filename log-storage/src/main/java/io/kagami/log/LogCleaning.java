@@ -29,6 +29,8 @@ final class LogCleaning {
     private final SegmentChain chain;
     private final RecoveryPoint recovery;
     private volatile long cleanedTo;
+    /** The end of the last round that has replaced a segment, even if it was then abandoned. Writer only. */
+    private long replacedTo = -1;
 
     LogCleaning(SegmentedLog log, SegmentChain chain, RecoveryPoint recovery, long cleanedTo) {
         this.log = log;
@@ -42,10 +44,16 @@ final class LogCleaning {
         return cleanedTo;
     }
 
+    /** See {@link LogView#replacedTo}. Writer only. */
+    long replacedTo() {
+        return Math.max(cleanedTo, replacedTo);
+    }
+
     /** The log ends here now. Writer only. */
     void lowerTo(long offset) {
         long lower = Math.min(cleanedTo, offset);
         cleanedTo = lower;
+        replacedTo = Math.min(replacedTo, offset);
     }
 
     /** Any thread. */
@@ -190,12 +198,13 @@ final class LogCleaning {
             }
             // On this thread, so that the writer does not wait for the fsync and a full disk fails only the compaction.
             log.removals().reserve(Math.max(removedEnd, log.view().removals().endOffset()));
-            return onWriter(
-                    writer,
-                    () -> valid()
-                            && log.options().compaction().enabled()
-                            && roundEnd <= bound.getAsLong()
-                            && log.replace(old, cleaned, removedEnd));
+            return onWriter(writer, () -> {
+                if (!valid() || !log.options().compaction().enabled() || roundEnd > bound.getAsLong()) {
+                    return false;
+                }
+                replacedTo = Math.max(replacedTo, roundEnd);
+                return log.replace(old, cleaned, removedEnd);
+            });
         }
     }
 }

@@ -83,6 +83,11 @@ public interface LogView {
         return -1;
     }
 
+    /** As {@link #compactedTo}, but it includes a compaction that has replaced only some segments, until the log is reopened. */
+    default long replacedTo() {
+        return compactedTo();
+    }
+
     /** The digest of the record before the log start offset, if one was {@linkplain PartitionLog#keepDigest kept}. */
     default Optional<StartDigest> startDigest() {
         return Optional.empty();

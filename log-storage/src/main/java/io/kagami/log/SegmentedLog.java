@@ -879,6 +879,7 @@ final class SegmentedLog implements PartitionLog {
                 chain.sizeInBytes(),
                 removals.current(),
                 cleaning.cleanedTo(),
+                cleaning.replacedTo(),
                 digests.at(startOffset),
                 damage.within(startOffset, endOffset),
                 integrity);

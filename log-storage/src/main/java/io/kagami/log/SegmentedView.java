@@ -42,6 +42,7 @@ final class SegmentedView implements LogView {
     private final long sizeInBytes;
     private final Removals removals;
     private final long compactedTo;
+    private final long replacedTo;
     private final Optional<StartDigest> startDigest;
     private final List<DamagedRange> damage;
     private final LogIntegrity integrity;
@@ -57,6 +58,7 @@ final class SegmentedView implements LogView {
             long sizeInBytes,
             Removals removals,
             long compactedTo,
+            long replacedTo,
             Optional<StartDigest> startDigest,
             List<DamagedRange> damage,
             LogIntegrity integrity) {
@@ -72,6 +74,7 @@ final class SegmentedView implements LogView {
         this.sizeInBytes = sizeInBytes;
         this.removals = removals;
         this.compactedTo = compactedTo;
+        this.replacedTo = replacedTo;
         this.startDigest = startDigest;
         this.damage = damage;
         this.integrity = integrity;
@@ -85,6 +88,11 @@ final class SegmentedView implements LogView {
     @Override
     public long compactedTo() {
         return compactedTo;
+    }
+
+    @Override
+    public long replacedTo() {
+        return replacedTo;
     }
 
     @Override

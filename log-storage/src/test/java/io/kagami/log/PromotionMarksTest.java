@@ -103,6 +103,25 @@ class PromotionMarksTest {
         return marks;
     }
 
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void chosenTransactionsAreCommittedOnceAndTheOthersAborted(boolean clean) throws IOException {
+        long end = log.view().endOffset();
+        log.commitOpen(EPOCH, open -> open.producerId() >= 11);
+        log.force();
+        reopen(clean);
+        log.commitOpen(EPOCH, open -> open.producerId() >= 11);
+        log.abortOpen(EPOCH);
+
+        assertThat(marksFrom(end))
+                .containsExactly(
+                        new Mark(end, 12, 1, EPOCH, new ControlRecord(ControlRecord.COMMIT, 0)),
+                        new Mark(end + 1, 11, 3, EPOCH, new ControlRecord(ControlRecord.COMMIT, 5)),
+                        new Mark(end + 2, 10, 0, EPOCH, new ControlRecord(ControlRecord.ABORT, 0)));
+        assertThat(log.view().abortedIn(0, end)).extracting(AbortedTxn::producerId).containsExactly(10L);
+        assertThat(log.view().lastStableOffset()).isEqualTo(end + 3);
+    }
+
     @Test
     void everyOpenTransactionIsAbortedOnceAndThenAllProducersAreForgotten() {
         long end = log.view().endOffset();

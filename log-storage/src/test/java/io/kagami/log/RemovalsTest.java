@@ -108,6 +108,27 @@ class RemovalsTest {
     }
 
     @Test
+    void aCompactionThatIsAbandonedHalfwayShowsHowFarItHasReplacedRecords() throws CleaningFailed, Pace.Stopped {
+        try (LogDirectory directory = FileLogDirectory.open(temp, name -> OPTIONS, CLOCK)) {
+            PartitionLog log = directory.create(NAME, new UUID(1, 2), OPTIONS);
+            fill(log);
+            fill(log);
+            log.force();
+            long bytes = log.view().sizeInBytes();
+            log.compact(
+                    new Compactor(new PlainRewriter(), Pace.UNLIMITED, new Compactor.Limits(1 << 12, 0.9, 512, 1 << 20)),
+                    1_000,
+                    () -> log.view().sizeInBytes() < bytes ? 0 : Long.MAX_VALUE,
+                    Runnable::run);
+
+            assertThat(log.view().compactedTo()).isEqualTo(-1);
+            assertThat(log.view().replacedTo()).isEqualTo(5);
+            log.truncateTo(3);
+            assertThat(log.view().replacedTo()).isEqualTo(3);
+        }
+    }
+
+    @Test
     void theBoundKeepsATombstoneAndAnEmptiedLogLacksNone() throws IOException {
         try (LogDirectory directory = FileLogDirectory.open(temp, name -> OPTIONS, CLOCK)) {
             PartitionLog log = withExpiredTombstone(directory);

@@ -60,7 +60,8 @@ public final class CleaningGate {
                         && topic.partition(partition).mirroring().readOnly())
                 .map(topic -> image.mirrors().get(topic.mirror()))
                 .orElse(null);
-        if (mirror == null || !MirrorConfig.keepsCut(mirror.configs())) {
+        // A coordinator of an earlier release keeps no cut, and would never send the holds.
+        if (mirror == null || !MirrorConfig.keepsCut(mirror.configs()) || !image.brokers().hasFormat8()) {
             return CutHold.NONE;
         }
         Map<Uuid, List<CutHold>> byTopic = holds.get(mirror.name());

@@ -163,7 +163,7 @@ final class CutLogs {
         if (!cut.survives(truncations(id)) || endOffset < cut.endOffset()) {
             problem = StatusCode.CUT_LOG_TRUNCATED;
         } else if (view.startOffset() > cut.endOffset()
-                || Math.max(view.compactedTo(), view.removals().endOffset()) > cut.stableOffset()) {
+                || Math.max(view.replacedTo(), view.removals().endOffset()) > cut.stableOffset()) {
             problem = StatusCode.CUT_LOG_CLEANED;
         }
         if (problem != null) {

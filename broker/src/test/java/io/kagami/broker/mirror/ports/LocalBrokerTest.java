@@ -18,6 +18,7 @@ import io.kagami.log.LogDirectory;
 import io.kagami.log.LogOptions;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.records.BatchBuilder;
@@ -121,6 +122,30 @@ class LocalBrokerTest {
         assertThat(get(broker().appendMirrored(gone, 0, ByteBuffer.allocate(0))).result())
                 .isEqualTo(Result.NOT_MIRRORED);
         assertThatThrownBy(() -> get(broker().times(gone, 0))).hasCauseInstanceOf(NotLeaderOrFollowerException.class);
+    }
+
+    @Test
+    void onlyTheTransactionsThatTheCutKeepsAreCommitted() {
+        start();
+        for (int producer = 0; producer < 3; producer++) {
+            ByteBuffer batch = new BatchBuilder(Codec.NONE)
+                    .baseOffset(producer)
+                    .leaderEpoch(0)
+                    .producer(producer, (short) 0, 0)
+                    .transactional()
+                    .append(0, new byte[1], new byte[1])
+                    .build();
+            assertThat(get(partition().appendMirrored(producer, batch)).result()).isEqualTo(Result.APPENDED);
+        }
+        get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
+        get(partition().closeMirror());
+        MirrorPartition id = new MirrorPartition("m", "t", ID, 0);
+        int epoch = get(broker().raiseLeaderEpoch(id, 1)).leaderEpoch();
+
+        // The open transaction of producer 2 is not the kept one, because it begins beyond the cut.
+        get(broker().commitOpen(id, epoch, new PartitionCut(0, 0, 2, List.of(1L, 2L), List.of(0L), null)));
+
+        assertThat(get(broker().abortOpen(id, epoch))).extracting(aborted -> aborted.producerId()).containsExactly(0L, 2L);
     }
 
     @Test

@@ -20,6 +20,7 @@ import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -69,7 +70,7 @@ public final class ConsistentCuts {
         this.hasReceipt = hasReceipt;
         this.stored = new StoredCut(mirror);
         this.keeper = new CutKeeper(mirror, source, leaders, syncs, stored, this::isInUse, discover);
-        this.release = new CutRelease(mirror, syncs, stored);
+        this.release = new CutRelease(mirror, stored, syncs::resetToCut, this::clamp);
     }
 
     /** Must be called at the start, and after each change of the mirror's configuration. */
@@ -203,6 +204,8 @@ public final class ConsistentCuts {
                     .findFirst()
                     .or(() -> deletedInput(groups, plans))
                     .or(() -> activeGroups(groups, standings))
+                    // A round that began before the review may have ended meanwhile.
+                    .or(() -> refusal(topics))
                     .map(CutReview::refused)
                     .orElseGet(() -> new CutReview(
                             null, stored.ageMs(), stored.header().orElseThrow().counted(), plans));
@@ -227,8 +230,9 @@ public final class ConsistentCuts {
     }
 
     /** A running member would go on from its position, not from the offset that the failover sets. */
-    private static Optional<Notice> activeGroups(List<GroupOffsets> groups, Map<String, Standing> standings) {
+    static Optional<Notice> activeGroups(List<GroupOffsets> groups, Map<String, Standing> standings) {
         List<String> active = groups.stream()
+                .filter(GroupOffsets::transactional)
                 .filter(group -> standings
                         .getOrDefault(group.group(), Standing.NONE)
                         .subscribed()
@@ -250,11 +254,16 @@ public final class ConsistentCuts {
         });
     }
 
-    /** See {@link CoordinatorCalls#cutMissed}. Once all partitions have reached the cut, a later leader's doubt changes nothing. */
+    /** See {@link CoordinatorCalls#cutMissed}. */
     public CompletionStage<Void> onMissed(Notice problem) {
-        return stored.update(header -> header.applied() || !header.problem().isEmpty() || !isInUse()
-                ? header
-                : header.missed(problem.cause()));
+        return stored.update(header -> isInUse() ? header.missed(problem.cause()) : header);
+    }
+
+    /** A forced ordinary failover has named these topics. If one is stopping at the cut, the partitions no longer wait for each other. */
+    public CompletionStage<Void> onForced(Collection<String> topics) {
+        return topics.stream().flatMap(name -> mirror.cluster().topic(name).stream()).anyMatch(ConsistentCuts::isStoppingAtCut)
+                ? onMissed(StatusCode.CUT_ABANDONED.of())
+                : CompletableFuture.completedFuture(null);
     }
 
     /** See {@link CoordinatorCalls#beforeWritable}. Without a cut, the offsets are only clamped, as in any other stop. */

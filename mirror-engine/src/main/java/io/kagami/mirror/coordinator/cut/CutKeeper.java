@@ -209,23 +209,13 @@ final class CutKeeper {
                     endSession();
                     return CompletableFuture.failedFuture(failure);
                 })
-                .thenCompose(unread -> store(current).thenCompose(done -> {
+                .thenCompose(unread -> store(current).thenRun(() -> {
                     failed = unread.map(failure -> StatusCode.CUT_FAILED.of(Texts.reason(failure)))
                             .orElse(null);
                     if (!current.tracker().absentPartitions().isEmpty()) {
                         discover();
                     }
-                    return unread.isEmpty() ? CompletableFuture.completedFuture(null) : refreshScope(current);
                 }));
-    }
-
-    /** A request has failed, so a leader or a topic may have changed. */
-    private CompletableFuture<Void> refreshScope(CutSession current) {
-        return CutScope.read(mirror, source).thenAccept(scope -> {
-            if (!scope.equals(current.scope())) {
-                endSession();
-            }
-        });
     }
 
     private void onTruncations(MirrorPartition id, Cuts truncations) {

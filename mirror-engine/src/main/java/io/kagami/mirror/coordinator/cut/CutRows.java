@@ -47,8 +47,13 @@ final class CutRows {
             return new Header(atMs, counted, groupFilter, checksum, true, problem, unset);
         }
 
+        /** The first reason stays. Once all partitions have reached the cut, a later doubt changes nothing. */
         Header missed(String why) {
-            return new Header(atMs, counted, groupFilter, checksum, applied, why, groupsUnset);
+            return applied || isMissed() ? this : new Header(atMs, counted, groupFilter, checksum, false, why, groupsUnset);
+        }
+
+        boolean isMissed() {
+            return !problem.isEmpty();
         }
     }
 

@@ -40,6 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -55,6 +56,7 @@ final class CutSession {
     private static final long SETTLE_MS = 150;
 
     private static final long STUCK_MS = 120_000;
+    private static final long GONE_MS = 30_000;
     private static final int INFLATED_BYTES_MAX = 16 << 20;
 
     private final MirrorContext mirror;
@@ -71,6 +73,8 @@ final class CutSession {
     private final Map<At, Long> statePositions = new LinkedHashMap<>();
     /** Why the current round could not read all of the source, or null. */
     private Throwable readFailure;
+    /** From this time on, the source is not read before its metadata has confirmed the scope. */
+    private long confirmAtMs;
 
     CutSession(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, CutScope scope) {
         this.mirror = mirror;
@@ -88,6 +92,7 @@ final class CutSession {
         TopicSelector groups = mirror.config().syncs().groups();
         this.tracker = new CutTracker(
                 logs, at -> mirror.covers(at.topic()) && !scope.gone().contains(at.topic()), groups::matches);
+        onConfirmed();
     }
 
     CutScope scope() {
@@ -132,10 +137,10 @@ final class CutSession {
      */
     CompletableFuture<Optional<Throwable>> round(BiConsumer<MirrorPartition, Cuts> scanned) {
         readFailure = null;
-        return tolerate(readEnds().thenAccept(tracker::onEnds))
+        return tolerate(() -> readEnds().thenAccept(ends -> require(tracker.onEnds(ends))))
                 .thenCompose(read -> flow.delay(SETTLE_MS))
-                .thenCompose(settled -> CompletableFuture.allOf(tolerate(readOffsets()), scan(scanned)))
-                .thenCompose(read -> tolerate(readStates()))
+                .thenCompose(settled -> CompletableFuture.allOf(tolerate(this::readOffsets), scan(scanned)))
+                .thenCompose(read -> tolerate(this::readStates))
                 .thenCompose(commitsKnown -> {
                     require(tracker.advance(commitsKnown));
                     requireRoom(tracker.size());
@@ -144,21 +149,48 @@ final class CutSession {
                                 .of()
                                 .causedBy(obstacle().stream().toList()));
                     }
-                    return tolerate(describeNewGroups());
+                    Set<String> groups = tracker.unfetchedGroups();
+                    return groups.isEmpty()
+                            ? CompletableFuture.completedFuture(true)
+                            : tolerate(() -> SourceOffsets.readNamed(
+                                    mirror,
+                                    source,
+                                    groups,
+                                    Set.copyOf(scope.mirroredPartitions()),
+                                    tracker::onRefetched));
                 })
                 .thenApply(done -> Optional.ofNullable(readFailure));
     }
 
     /** Completes with whether the read has succeeded. */
-    private CompletableFuture<Boolean> tolerate(CompletableFuture<?> read) {
-        return read.handle((done, failure) -> {
+    private CompletableFuture<Boolean> tolerate(Supplier<CompletableFuture<?>> read) {
+        return confirmScope().thenCompose(confirmed -> read.get()).handle((done, failure) -> {
             Throwable cause = failure == null ? null : classify(failure);
             if (cause instanceof Halt halt) {
                 throw halt;
             }
             readFailure = readFailure == null ? cause : readFailure;
+            confirmAtMs = cause == null ? confirmAtMs : Long.MIN_VALUE;
             return cause == null;
         });
+    }
+
+    /** After a failed request, a leader may have moved, or a topic may have been deleted and created again. */
+    private CompletableFuture<?> confirmScope() {
+        if (mirror.executor().elapsedMs() < confirmAtMs) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return CutScope.read(mirror, source).thenAccept(current -> {
+            if (!current.equals(scope)) {
+                throw new Halt(StatusCode.CUT_FAILED.of("the topics have changed, so the proof begins again"));
+            }
+            onConfirmed();
+        });
+    }
+
+    /** A topic may seem gone only because a broker's metadata was outdated. */
+    private void onConfirmed() {
+        confirmAtMs = scope.gone().isEmpty() ? Long.MAX_VALUE : mirror.executor().elapsedMs() + GONE_MS;
     }
 
     /** Turns the errors that no retry removes into a {@link Halt}. */
@@ -307,14 +339,6 @@ final class CutSession {
         }
         requireRoom(tracker.sizeWithoutMarkers());
         return next;
-    }
-
-    private CompletableFuture<?> describeNewGroups() {
-        Set<String> groups = tracker.unfetchedGroups();
-        return groups.isEmpty()
-                ? CompletableFuture.completedFuture(null)
-                : SourceOffsets.requireVisible(mirror, source, groups, Set.copyOf(scope.mirroredPartitions()))
-                        .thenRun(() -> groups.forEach(tracker::onDescribed));
     }
 
     void close() {

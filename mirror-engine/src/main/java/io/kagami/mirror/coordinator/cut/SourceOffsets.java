@@ -16,19 +16,23 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /** One read of the source's committed offsets that succeeds only if it is complete. A denied group ends it with a {@link Halt}. Used on the mirror's loop only. */
 final class SourceOffsets implements SourceGroups.Reader {
-    private final BiConsumer<String, Map<At, There>> receiver;
+    interface Receiver {
+        /** @param pending the partitions whose offsets an unfinished commit withholds */
+        void accept(String group, Map<At, There> committed, Set<At> pending);
+    }
+
+    private final Receiver receiver;
     private final CompletableFuture<Void> result = new CompletableFuture<>();
     private final Set<String> denied = new TreeSet<>();
     private String problem;
     private long entries;
 
-    private SourceOffsets(BiConsumer<String, Map<At, There>> receiver) {
+    private SourceOffsets(Receiver receiver) {
         this.receiver = receiver;
     }
 
@@ -38,15 +42,15 @@ final class SourceOffsets implements SourceGroups.Reader {
             SourceCluster source,
             Set<String> named,
             Set<At> partitions,
-            BiConsumer<String, Map<At, There>> receiver) {
+            Receiver receiver) {
         SourceOffsets reader = new SourceOffsets(receiver);
         reader.of(mirror, source, named, partitions).read();
         return reader.result;
     }
 
-    static CompletableFuture<Void> requireVisible(
-            MirrorContext mirror, SourceCluster source, Set<String> groups, Set<At> partitions) {
-        SourceOffsets reader = new SourceOffsets((group, offsets) -> {});
+    static CompletableFuture<Void> readNamed(
+            MirrorContext mirror, SourceCluster source, Set<String> groups, Set<At> partitions, Receiver receiver) {
+        SourceOffsets reader = new SourceOffsets(receiver);
         reader.of(mirror, source, groups, partitions).readKnown();
         return reader.result;
     }
@@ -55,7 +59,7 @@ final class SourceOffsets implements SourceGroups.Reader {
         TopicSelector selected = mirror.config().syncs().groups();
         Set<String> known = named.stream().filter(selected::matches).collect(Collectors.toSet());
         return new SourceGroups(
-                source, mirror.executor(), new SourceGroups.Query(selected, known, List.of(), partitions, false), this);
+                source, mirror.executor(), new SourceGroups.Query(selected, known, List.of(), partitions, true), this);
     }
 
     @Override
@@ -63,11 +67,13 @@ final class SourceOffsets implements SourceGroups.Reader {
         groups.forEach((group, offsets) -> {
             offsets.errors()
                     .values()
+                    .stream()
+                    .filter(error -> error != Errors.UNSTABLE_OFFSET_COMMIT)
                     .forEach(error -> onProblem(
                             "an offset of group " + Printable.of(group) + " cannot be read: " + error.name()));
             entries += offsets.committed().size();
             if (entries <= CutSession.ENTRIES_MAX) {
-                receiver.accept(group, offsets.committed());
+                receiver.accept(group, offsets.committed(), offsets.errors().keySet());
             }
         });
         next.run();

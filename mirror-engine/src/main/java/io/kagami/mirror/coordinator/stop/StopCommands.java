@@ -157,6 +157,11 @@ public final class StopCommands {
                         }),
                         recorded -> {},
                         stop.operation()::fail);
+            } else if (forced && !stop.isConsistent()) {
+                mirror.whenDone(
+                        receipts.cuts().onForced(stop.alreadyStopped()),
+                        done -> record(stop, topics),
+                        stop.operation()::fail);
             } else {
                 record(stop, topics);
             }

@@ -25,9 +25,10 @@ public record PartitionCut(
 
     /** Whether the records below {@code endOffset} are still those from which the cut was derived. */
     public boolean survives(Cuts truncations) {
+        // Earlier truncations can have the same time. The last one is missing if a deeper one has replaced it.
         return truncations.all().stream()
-                .filter(each -> lastTruncation == null
-                        || (each.atMs() >= lastTruncation.atMs() && !each.equals(lastTruncation)))
+                .skip(lastTruncation == null ? 0 : truncations.all().indexOf(lastTruncation) + 1)
+                .filter(each -> lastTruncation == null || each.atMs() >= lastTruncation.atMs())
                 .allMatch(each -> each.offset() >= endOffset);
     }
 }

@@ -2,13 +2,12 @@ package io.kagami.mirror.coordinator.operation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.loop.ManualLoop;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -56,52 +55,6 @@ class RunnerTest {
         }
     }
 
-    private static final class ManualLoop implements MirrorExecutor {
-        private final TreeMap<Long, Deque<Runnable>> tasks = new TreeMap<>();
-        private long nowMs;
-
-        void run(long ms) {
-            long endMs = nowMs + ms;
-            while (!tasks.isEmpty() && tasks.firstKey() <= endMs) {
-                nowMs = tasks.firstKey();
-                tasks.remove(nowMs).forEach(Runnable::run);
-            }
-            nowMs = endMs;
-        }
-
-        @Override
-        public void post(Runnable task, Runnable dropped) {
-            after(0, task);
-        }
-
-        @Override
-        public Cancel after(long delayMs, Runnable task) {
-            Deque<Runnable> due = tasks.computeIfAbsent(nowMs + delayMs, atMs -> new ArrayDeque<>());
-            due.add(task);
-            return () -> due.remove(task);
-        }
-
-        @Override
-        public long nowMs() {
-            return nowMs;
-        }
-
-        @Override
-        public long elapsedMs() {
-            return nowMs;
-        }
-
-        @Override
-        public double jitter() {
-            return 0;
-        }
-
-        @Override
-        public boolean inLoop() {
-            return true;
-        }
-    }
-
     private Call last() {
         return calls.get(calls.size() - 1);
     }
@@ -117,7 +70,7 @@ class RunnerTest {
         last().result().complete(END);
         assertThat(result).isCompletedWithValue(END);
         loop.run(Runner.TICK_MS);
-        assertThat(loop.tasks).isEmpty();
+        assertThat(loop.isIdle()).isTrue();
     }
 
     @Test

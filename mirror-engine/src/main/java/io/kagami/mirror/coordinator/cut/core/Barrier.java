@@ -1,7 +1,9 @@
 package io.kagami.mirror.coordinator.cut.core;
 
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /**
  * One moment on the source. Once the cut includes all that the logs had then, it can also take the plain offset commits and the deletions that came
@@ -18,7 +20,8 @@ final class Barrier {
     private final int[] brokers;
     private final long[] sourceStarts;
     private final Map<Integer, SourceEnds.Bracket> states;
-    private final Map<CutOffsets.Key, CutOffsets.Write> plainCommits;
+    private Map<CutOffsets.Key, CutOffsets.Write> plainCommits;
+    private long size;
 
     Barrier(
             long number,
@@ -38,6 +41,7 @@ final class Barrier {
         this.sourceStarts = logs.stream().mapToLong(TrackedLog::sourceStart).toArray();
         this.states = read.states();
         this.plainCommits = plainCommits;
+        this.size = CutOffsets.sizeOf(plainCommits.values());
     }
 
     long number() {
@@ -69,13 +73,20 @@ final class Barrier {
         return states.get(statePartition);
     }
 
-    Map<CutOffsets.Key, CutOffsets.Write> plainCommits() {
-        return plainCommits;
+    /** The {@link Entries} of the plain commits. */
+    long size() {
+        return size;
+    }
+
+    /** Gives up the plain commits. */
+    void admit(Consumer<CutOffsets.Write> receiver) {
+        plainCommits.values().forEach(receiver);
+        plainCommits = new HashMap<>();
+        size = 0;
     }
 
     /** Takes over what an earlier barrier was to admit. */
     void replace(Barrier earlier) {
-        earlier.plainCommits.forEach(plainCommits::putIfAbsent);
-        earlier.plainCommits.clear();
+        earlier.admit(write -> size += plainCommits.putIfAbsent(write.key(), write) == null ? write.size() : 0);
     }
 }

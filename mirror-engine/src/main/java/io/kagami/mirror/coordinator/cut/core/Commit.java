@@ -36,6 +36,11 @@ final class Commit {
         return prepare;
     }
 
+    /** See {@link Entries}. */
+    long size() {
+        return Entries.of(prepare.transactionalId()) + prepare.partitions().size();
+    }
+
     int statePartition() {
         return statePartition;
     }

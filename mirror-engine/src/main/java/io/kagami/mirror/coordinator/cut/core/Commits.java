@@ -42,7 +42,8 @@ final class Commits {
     private final Map<String, Long> quietOffsets = new HashMap<>();
     private final Set<At> absent = new LinkedHashSet<>();
     private long count;
-    private long listedPartitions;
+    private long waitingSize;
+    private long quietSize;
     private boolean earlierCommitsKept;
     private boolean counted;
 
@@ -61,7 +62,7 @@ final class Commits {
             if (prepared != null) {
                 prepared.onComplete(offset);
             } else if (!earlierCommitsKept) {
-                quietOffsets.put(id, offset + 1);
+                quietSize += quietOffsets.put(id, offset + 1) == null ? Entries.of(id) : 0;
             }
             return true;
         }
@@ -88,7 +89,7 @@ final class Commits {
     private void add(Commit commit) {
         waiting.computeIfAbsent(commit.prepare().transactionalId(), id -> new ArrayDeque<>(1))
                 .add(commit);
-        listedPartitions += 1 + commit.prepare().partitions().size();
+        waitingSize += commit.size();
         for (At at : commit.prepare().partitions()) {
             if (logs.containsKey(at)) {
                 commit.expectMarker();
@@ -107,8 +108,10 @@ final class Commits {
         }
         Deque<Commit> queue = waiting.get(commit.prepare().transactionalId());
         queue.removeLast();
-        waiting.remove(commit.prepare().transactionalId(), queue.isEmpty() ? queue : null);
-        listedPartitions -= 1 + commit.prepare().partitions().size();
+        if (queue.isEmpty()) {
+            waiting.remove(commit.prepare().transactionalId());
+        }
+        waitingSize -= commit.size();
         for (At at : commit.prepare().partitions()) {
             if (logs.containsKey(at)) {
                 Key key = key(commit, at);
@@ -169,6 +172,7 @@ final class Commits {
             earlierCommitsKept = true;
             fresh.clear();
             quietOffsets.clear();
+            quietSize = 0;
             chains.values().removeIf(chain -> chain.commits().isEmpty() && chain.unresolvedMarkers() == 0);
         }
     }
@@ -179,8 +183,7 @@ final class Commits {
             progress = false;
             for (Deque<Commit> queue : waiting.values()) {
                 while (!queue.isEmpty() && take.test(queue.getFirst())) {
-                    listedPartitions -=
-                            1 + queue.removeFirst().prepare().partitions().size();
+                    waitingSize -= queue.removeFirst().size();
                     progress = true;
                 }
             }
@@ -217,7 +220,7 @@ final class Commits {
 
     /** The entries in memory, without the markers. */
     long size() {
-        return Math.max(listedPartitions, chains.size()) + fresh.size() + quietOffsets.size();
+        return Math.max(waitingSize, chains.size()) + fresh.size() + quietSize;
     }
 
     long unresolvedMarkers() {

@@ -5,6 +5,7 @@ import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.LocalGroups.At;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,6 +27,11 @@ final class CutOffsets {
         static Write of(OffsetRecord offset, long logOffset) {
             return new Write(new Key(offset.group(), offset.at()), offset.value(), logOffset);
         }
+
+        /** See {@link Entries}. */
+        long size() {
+            return Entries.of(key.group()) + (value == null ? 0 : Entries.of(value.metadata()) - 1);
+        }
     }
 
     private record Row(String group, String topic) {}
@@ -40,32 +46,62 @@ final class CutOffsets {
     private final Set<String> fetched = new HashSet<>();
 
     private final Set<String> unfetched = new TreeSet<>();
+    /**
+     * The offsets that OffsetFetch has withheld. A coordinator applies a commit some time after its marker, so the offset that it would have returned
+     * could be older than the records that precede the tail.
+     */
+    private final Set<Key> pending = new HashSet<>();
+
     private Map<Key, Write> plain = new HashMap<>();
+    /** The {@link Entries} of the rows, the undecided pieces, the plain commits and the fetched groups. */
     private long size;
+
+    private long changedSize;
 
     /** @param stored whether the cut includes an offset */
     CutOffsets(Predicate<Key> stored) {
         this.stored = stored;
     }
 
-    void onFetched(String group, Map<At, There> offsets) {
-        onDescribed(group);
-        offsets.forEach((at, value) -> apply(new Write(new Key(group, at), value, -1)));
+    static long sizeOf(Collection<Write> writes) {
+        return writes.stream().mapToLong(Write::size).sum();
     }
 
-    void onDescribed(String group) {
-        fetched.add(group);
+    private static long sizeOf(Write write) {
+        return write == null ? 0 : write.size();
+    }
+
+    void onFetched(String group, Map<At, There> offsets, Set<At> withheld) {
+        onVisible(group);
+        offsets.forEach((at, value) -> apply(new Write(new Key(group, at), value, -1)));
+        withheld.stream().map(at -> new Key(group, at)).filter(stored).forEach(pending::add);
+    }
+
+    /** Takes only the offsets that were pending, and returns whether there were any. They can be later than the cut. */
+    boolean onRefetched(String group, Map<At, There> offsets, Set<At> withheld) {
+        onVisible(group);
+        List<Key> settled = pending.stream()
+                .filter(key -> key.group().equals(group) && !withheld.contains(key.at()))
+                .toList();
+        settled.forEach(key -> apply(new Write(key, offsets.get(key.at()), -1)));
+        return !settled.isEmpty();
+    }
+
+    private void onVisible(String group) {
+        size += fetched.add(group) ? Entries.of(group) : 0;
         unfetched.remove(group);
     }
 
-    /** The transactional groups that may have offsets of which the cut does not know. */
+    /** The groups that may have offsets of which the cut does not know. */
     Set<String> unfetched() {
-        return unfetched;
+        Set<String> groups = new TreeSet<>(unfetched);
+        pending.forEach(key -> groups.add(key.group()));
+        return groups;
     }
 
     void onPlain(Write write) {
         if (stored.test(write.key())) {
-            plain.put(write.key(), write);
+            size += write.size() - sizeOf(plain.put(write.key(), write));
         }
     }
 
@@ -73,22 +109,39 @@ final class CutOffsets {
     Map<Key, Write> takePlain() {
         Map<Key, Write> taken = plain;
         plain = new HashMap<>();
+        size -= sizeOf(taken.values());
         return taken;
+    }
+
+    void onRecords(TrackedPiece piece, List<Write> writes) {
+        piece.offsets().addAll(writes);
+        size += sizeOf(writes);
+    }
+
+    void onAborted(TrackedPiece piece) {
+        size -= sizeOf(piece.offsets());
     }
 
     /** The piece has its COMMIT marker. */
     void onCommitted(TrackedPiece piece) {
-        size += piece.offsets().size();
         for (Write write : piece.offsets()) {
             String group = write.key().group();
             markers.computeIfAbsent(group, any -> new TreeSet<>()).add(piece.markerOffset());
-            if (stored.test(write.key()) && transactional.add(rowOf(write))) {
-                changed.add(rowOf(write));
-                if (!fetched.contains(group)) {
-                    unfetched.add(group);
-                }
+            markTransactional(write);
+        }
+    }
+
+    private void markTransactional(Write write) {
+        if (stored.test(write.key()) && transactional.add(rowOf(write))) {
+            onChanged(rowOf(write));
+            if (!fetched.contains(write.key().group())) {
+                unfetched.add(write.key().group());
             }
         }
+    }
+
+    private void onChanged(Row row) {
+        changedSize += changed.add(row) ? Entries.of(row.group()) : 0;
     }
 
     /** The first COMMIT marker of the group that is not kept. Requires that there is one. */
@@ -97,12 +150,14 @@ final class CutOffsets {
     }
 
     void keep(TrackedPiece piece) {
-        size -= piece.offsets().size();
+        size -= sizeOf(piece.offsets());
         for (Write write : piece.offsets()) {
             markers.computeIfPresent(write.key().group(), (group, left) -> {
                 left.remove(piece.markerOffset());
                 return left.isEmpty() ? null : left;
             });
+            // An earlier deletion may have removed the mark.
+            markTransactional(write);
             apply(write);
         }
     }
@@ -118,12 +173,12 @@ final class CutOffsets {
         Row row = rowOf(write);
         Map<Integer, Write> offsets = rows.computeIfAbsent(row, any -> new HashMap<>());
         int partition = write.key().at().partition();
-        size -= offsets.size();
+        pending.remove(write.key());
         if (!offsets.containsKey(partition) || offsets.get(partition).logOffset() < write.logOffset()) {
-            offsets.compute(partition, (any, earlier) -> write.value() == null ? null : write);
-            changed.add(row);
+            size -= sizeOf(offsets.get(partition));
+            size += sizeOf(offsets.compute(partition, (any, earlier) -> write.value() == null ? null : write));
+            onChanged(row);
         }
-        size += offsets.size();
         if (offsets.isEmpty()) {
             rows.remove(row);
             transactional.remove(row);
@@ -150,11 +205,12 @@ final class CutOffsets {
             taken.add(new GroupOffsets(row.group(), row.topic(), transactional.contains(row), offsets));
         }
         changed.clear();
+        changedSize = 0;
         return taken;
     }
 
-    /** The entries in memory. */
+    /** The {@link Entries} in memory. While no cut is taken, the changed rows include all that have been deleted. */
     long size() {
-        return size + plain.size() + fetched.size();
+        return Math.max(size, changedSize) + pending.size();
     }
 }

@@ -12,6 +12,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,6 +49,8 @@ public final class CutTracker {
     private long lastBarrier;
     /** The last barrier after which the transaction log has been read to its end. */
     private long knownBarrier;
+    /** Whether the last round has read the transaction log to its end. */
+    private boolean caughtUp;
 
     private Barrier admitted;
     /** Null while the next barrier is to become the floor. */
@@ -67,23 +70,37 @@ public final class CutTracker {
                 key -> logs.containsKey(key.at()) && !logs.get(key.at()).isOffsetsLog() && selected.test(key.group()));
     }
 
-    /** The group's offsets from before the first round. */
-    public void onFetched(String group, Map<At, There> committed) {
-        offsets.onFetched(group, committed);
+    /**
+     * The group's offsets from before the first round.
+     *
+     * @param pending the partitions for which the source has returned UNSTABLE_OFFSET_COMMIT
+     */
+    public void onFetched(String group, Map<At, There> committed, Set<At> pending) {
+        offsets.onFetched(group, committed, pending);
     }
 
-    /** The transactional groups for which {@link #onDescribed} must show that their offsets were not hidden from {@link #onFetched}. */
+    /** The groups for {@link #onRefetched}: those with pending offsets, and transactional ones that may have been hidden from {@link #onFetched}. */
     public Set<String> unfetchedGroups() {
-        return Set.copyOf(offsets.unfetched());
+        return offsets.unfetched();
     }
 
-    public void onDescribed(String group) {
-        offsets.onDescribed(group);
+    public void onRefetched(String group, Map<At, There> committed, Set<At> pending) {
+        if (offsets.onRefetched(group, committed, pending)) {
+            floor = null;
+        }
     }
 
-    /** The ends must have been requested after all earlier input. */
-    public void onEnds(SourceEnds ends) {
-        Barrier barrier = new Barrier(++lastBarrier, commits.count(), ends, logs.values(), offsets.takePlain());
+    /** The ends must have been requested after all earlier input. Returns why this tracker cannot continue, if it cannot. */
+    public Optional<Notice> onEnds(SourceEnds ends) {
+        for (TrackedLog log : logs.values()) {
+            // After an unclean election or a re-creation, the source's offsets denote other records than the copied ones.
+            if (ends.logs().get(log.at()).offset() < log.scannedOffset()) {
+                return Optional.of(StatusCode.CUT_LOG_TRUNCATED.of(log + " on the source"));
+            }
+        }
+        // A plain commit waits for the transactions before it, so they must be known.
+        Barrier barrier = new Barrier(
+                ++lastBarrier, commits.count(), ends, logs.values(), caughtUp ? offsets.takePlain() : new HashMap<>());
         if (floor == null) {
             floor = barrier;
             witness = barriers.isEmpty() ? null : barriers.get(barriers.size() - 1);
@@ -98,6 +115,7 @@ public final class CutTracker {
             barriers.get(densest + 1).replace(barriers.get(densest));
             barriers.remove(densest);
         }
+        return Optional.empty();
     }
 
     /** -1 before the log's first scan. */
@@ -122,7 +140,7 @@ public final class CutTracker {
             }
             scan.pieces().forEach(piece -> onPiece(log, piece, List.of()));
             log.onScanned(scan.endOffset());
-            log.onStart(scan.startOffset(), lastBarrier);
+            log.onStart(scan.startOffset());
             log.onSourceStart(scan.sourceStartOffset());
         }
         return Optional.empty();
@@ -148,7 +166,7 @@ public final class CutTracker {
 
     private void onPiece(TrackedLog log, Piece piece, List<CutOffsets.Write> writes) {
         if (piece.hasRecords()) {
-            log.onRecords(piece).offsets().addAll(writes);
+            offsets.onRecords(log.onRecords(piece), writes);
         }
         TrackedPiece ended = piece.hasMarker() ? log.onMarker(piece) : null;
         if (piece.committed()) {
@@ -156,6 +174,8 @@ public final class CutTracker {
             if (ended != null) {
                 offsets.onCommitted(ended);
             }
+        } else if (ended != null) {
+            offsets.onAborted(ended);
         }
     }
 
@@ -172,9 +192,10 @@ public final class CutTracker {
      * @param commitsKnown whether the transaction log was read to its end after all other input
      */
     public Optional<Notice> advance(boolean commitsKnown) {
+        caughtUp = commitsKnown;
         if (commitsKnown) {
             knownBarrier = lastBarrier;
-            logs.values().forEach(TrackedLog::onCommitsKnown);
+            logs.values().forEach(log -> log.onCommitsKnown(lastBarrier));
         }
         List<Barrier> known = barriers.stream()
                 .filter(barrier -> barrier.number() <= knownBarrier)
@@ -248,8 +269,7 @@ public final class CutTracker {
                     || !logs.values().stream().allMatch(log -> log.isResting() || log.end() >= barrier.end(log))) {
                 break;
             }
-            barrier.plainCommits().values().forEach(offsets::apply);
-            barrier.plainCommits().clear();
+            barrier.admit(offsets::apply);
             admitted = barrier;
         }
         barriers.removeIf(barrier -> admitted != null && barrier.number() < admitted.number());
@@ -352,7 +372,7 @@ public final class CutTracker {
                 .findFirst();
     }
 
-    /** The entries that grow with the lag or with the groups. Cheap, but without the markers that {@link #size} adds. */
+    /** The entries that grow with the lag or with the groups; see {@link Entries}. Cheap, but without the markers that {@link #size} adds. */
     public long sizeWithoutMarkers() {
         return commits.size() + offsets.size();
     }
@@ -363,7 +383,7 @@ public final class CutTracker {
 
     private long plainCommits() {
         return barriers.stream()
-                .mapToLong(barrier -> barrier.plainCommits().size())
+                .mapToLong(Barrier::size)
                 .sum();
     }
 }

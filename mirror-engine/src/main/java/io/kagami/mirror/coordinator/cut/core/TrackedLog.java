@@ -26,7 +26,7 @@ final class TrackedLog {
 
     private long scannedOffset = -1;
     private long startOffset;
-    /** The number of the last barrier before {@link #startOffset} was seen. */
+    /** The number of the last barrier before the commits that preceded {@link #startOffset} were known. */
     private long startBarrier;
 
     private long reportedSourceStart;
@@ -109,10 +109,10 @@ final class TrackedLog {
         return same;
     }
 
-    void onStart(long offset, long lastBarrier) {
+    void onStart(long offset) {
         if (offset != startOffset) {
             startOffset = offset;
-            startBarrier = lastBarrier;
+            startBarrier = Long.MAX_VALUE;
         }
     }
 
@@ -129,7 +129,8 @@ final class TrackedLog {
     }
 
     /** The commits that preceded the reported deletion are known now. */
-    void onCommitsKnown() {
+    void onCommitsKnown(long lastBarrier) {
+        startBarrier = Math.min(startBarrier, lastBarrier);
         sourceStart = reportedSourceStart;
     }
 

@@ -1,0 +1,142 @@
+package io.kagami.mirror.coordinator.cut;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.mirror.Ports;
+import io.kagami.mirror.coordinator.cut.core.ProvenCut;
+import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.ManualLoop;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.status.StatusCode;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class StoredCutTest {
+    private static final Uuid ID = new Uuid(1, 2);
+    private static final MirrorPartition PARTITION = new MirrorPartition("m", "t", ID, 0);
+    private static final CutScope SCOPE =
+            new CutScope(null, List.of(new CutScope.Topic("t", ID, 1, 0)), Set.of(), null, null);
+
+    private final ManualLoop loop = new ManualLoop();
+    private final MemoryStore store = new MemoryStore();
+    private final StoredCut stored = loaded();
+
+    private <T> T await(CompletableFuture<T> future) {
+        loop.run(0);
+        assertThat(future).isDone();
+        return future.join();
+    }
+
+    private StoredCut loaded() {
+        StoredCut next = new StoredCut(Ports.context(loop, null, null, store));
+        await(next.settle());
+        return next;
+    }
+
+    private static GroupOffsets group(String name, long offset) {
+        return new GroupOffsets(name, "t", true, Map.of(0, new There(offset, -1, "")));
+    }
+
+    private ProvenCut cut(long endOffset, GroupOffsets... groups) {
+        PartitionCut partition = new PartitionCut(0, endOffset, endOffset, List.of(), List.of(), null);
+        return new ProvenCut(loop.elapsedMs(), false, Map.of("t", List.of(partition)), List.of(groups));
+    }
+
+    private boolean replace(boolean whole, long endOffset, GroupOffsets... groups) {
+        return await(stored.replace(cut(endOffset, groups), SCOPE, "", whole, () -> true));
+    }
+
+    private static long endOf(StoredCut cut) {
+        return cut.partition(PARTITION).orElseThrow().endOffset();
+    }
+
+    @Test
+    void aSuccessorFindsTheCutAlthoughOnlyChangesAreWritten() {
+        replace(true, 10, group("a", 1), group("b", 2));
+        replace(false, 10, group("b", 3));
+        assertThat(store.lastWritten).containsExactlyInAnyOrder("h", "g/t/b");
+        loop.run(700);
+
+        StoredCut successor = loaded();
+        assertThat(endOf(successor)).isEqualTo(10);
+        assertThat(successor.groups()).containsExactly(group("a", 1), group("b", 3));
+        assertThat(successor.ageMs()).isEqualTo(700);
+        assertThat(successor.partition(new MirrorPartition("m", "t", new Uuid(9, 9), 0))).isEmpty();
+    }
+
+    @Test
+    void aWholeCutDeletesTheOtherRows() {
+        replace(true, 10, group("a", 1));
+        replace(true, 20, group("b", 2));
+
+        assertThat(loaded().groups()).containsExactly(group("b", 2));
+    }
+
+    @Test
+    void changesAreNotStoredWithoutTheirCut() {
+        assertThat(replace(false, 10)).isFalse();
+        assertThat(store.rows).isEmpty();
+    }
+
+    @Test
+    void aCutInUseIsNeitherReplacedNorDeleted() {
+        replace(true, 10);
+
+        assertThat(await(stored.replace(cut(20), SCOPE, "", true, () -> false))).isFalse();
+        assertThat(await(stored.delete(() -> false))).isFalse();
+        assertThat(endOf(loaded())).isEqualTo(10);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFailedWriteIsFollowedByALoad(boolean applied) {
+        replace(true, 10, group("a", 1));
+        store.applies = applied;
+        store.confirms = false;
+        assertThatThrownBy(() -> replace(false, 20, group("a", 2))).hasCauseInstanceOf(IllegalStateException.class);
+        assertThat(stored.isLoaded()).isFalse();
+
+        await(stored.settle());
+        assertThat(endOf(stored)).isEqualTo(applied ? 20 : 10);
+        assertThat(stored.groups()).containsExactly(group("a", applied ? 2 : 1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"h", "t/t", "g/t/a"})
+    void aCutWithALostOrOutdatedRowIsNotUsed(String row) {
+        replace(true, 10, group("a", 1));
+        ByteBuffer earlier = store.rows.get(row);
+        replace(false, 20, group("a", 2));
+
+        store.rows.put(row, earlier);
+        assertThat(loaded().header()).isEmpty();
+
+        store.rows.remove(row);
+        StoredCut successor = loaded();
+        assertThat(successor.header()).isEmpty();
+        assertThat(successor.partition(PARTITION)).isEmpty();
+        assertThat(await(successor.delete(() -> true))).isTrue();
+        assertThat(store.rows).isEmpty();
+    }
+
+    @Test
+    void aCutThatIsTooLargeLeavesTheStoredOne() {
+        replace(true, 10);
+
+        assertThatThrownBy(() -> replace(false, 20, group("x".repeat(5 << 20), 1)))
+                .cause()
+                .isInstanceOfSatisfying(Halt.class, halt -> assertThat(halt.notice().is(StatusCode.CUT_TOO_LARGE)).isTrue());
+        assertThat(endOf(loaded())).isEqualTo(10);
+    }
+}

@@ -1,0 +1,181 @@
+package io.kagami.mirror.coordinator.cut.core;
+
+import io.kagami.mirror.coordinator.cut.core.Source.Entry;
+import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.PieceScan;
+import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.ports.InternalRecords;
+import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.protocol.status.Notice;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Random;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** Feeds one tracker in the order of a session, while the source goes on between any two requests. */
+final class Follower {
+    private static final int BROKERS = 2;
+
+    final CutTracker tracker;
+
+    private final Source source;
+    private final Random random;
+    private final int requestSteps;
+    private final Map<At, Long> piecesFrom = new HashMap<>();
+    private final int[] statePositions;
+    private final List<Notice> problems = new ArrayList<>();
+
+    /** @param requestSteps the most that the source does during one request, which is also the width of an anchor */
+    Follower(Source source, Random random, int requestSteps) {
+        this.source = source;
+        this.random = random;
+        this.requestSteps = requestSteps;
+        this.tracker = new CutTracker(List.copyOf(source.logs.keySet()), at -> false, group -> true);
+        for (At at : source.logs.keySet()) {
+            piecesFrom.put(at, source.lastStable(at));
+            source.run(random.nextInt(2));
+            if (isOffsetsLog(at)) {
+                tracker.onOffsets(at, piecesFrom.get(at), null, new TreeMap<>());
+            }
+        }
+        request();
+        statePositions = stateEnds();
+        for (int stage = 0; stage < Source.STAGES; stage++) {
+            request();
+            fetch(stage, true);
+        }
+    }
+
+    static boolean isOffsetsLog(At at) {
+        return at.topic().equals(InternalRecords.OFFSETS_TOPIC);
+    }
+
+    private void request() {
+        source.run(random.nextInt(requestSteps + 1));
+    }
+
+    private int[] stateEnds() {
+        return source.states.stream().mapToInt(List::size).toArray();
+    }
+
+    private void fetch(int stage, boolean first) {
+        String topic = Source.data(stage, 0).topic();
+        Set<At> pending =
+                source.pending.stream().filter(at -> at.topic().equals(topic)).collect(Collectors.toSet());
+        Map<At, There> committed = new HashMap<>(source.committed);
+        committed.keySet().removeIf(at -> !at.topic().equals(topic) || pending.contains(at));
+        if (first) {
+            tracker.onFetched(Source.group(stage), committed, pending);
+        } else {
+            tracker.onRefetched(Source.group(stage), committed, pending);
+        }
+    }
+
+    /**
+     * Returns why the tracker cannot continue, if it cannot.
+     *
+     * @param copy moves {@code copied} along
+     * @param failurePercent how often a read of the source ends early
+     */
+    Optional<Notice> round(long nowMs, Runnable copy, Map<At, Integer> copied, int failurePercent) {
+        if (random.nextInt(100) >= failurePercent) {
+            tracker.onEnds(readEnds(nowMs)).ifPresent(problems::add);
+        }
+        request();
+        copy.run();
+        source.logs.forEach((at, log) -> {
+            if (isOffsetsLog(at)) {
+                readOffsets(at, upTo((int) tracker.scannedOffset(at), log.size(), failurePercent));
+            } else {
+                scan(at, copied.get(at));
+            }
+        });
+        request();
+        boolean known = true;
+        for (int partition = 0; partition < statePositions.length; partition++) {
+            int end = source.states.get(partition).size();
+            int to = upTo(statePositions[partition], end, failurePercent);
+            known &= to == end;
+            while (statePositions[partition] < to) {
+                int offset = statePositions[partition]++;
+                tracker.onState(partition, offset, source.states.get(partition).get(offset), nowMs)
+                        .ifPresent(problems::add);
+            }
+        }
+        if (problems.isEmpty()) {
+            tracker.advance(known).ifPresent(problems::add);
+        }
+        for (int stage = 0; stage < Source.STAGES; stage++) {
+            if (tracker.unfetchedGroups().contains(Source.group(stage))) {
+                request();
+                fetch(stage, false);
+            }
+        }
+        return problems.stream().findFirst();
+    }
+
+    private int upTo(int from, int end, int failurePercent) {
+        return random.nextInt(100) < failurePercent ? random.nextInt(from, end + 1) : end;
+    }
+
+    /** Broker N leads partition N of every topic. */
+    private SourceEnds readEnds(long nowMs) {
+        Map<At, SourceEnds.End> ends = new HashMap<>();
+        int[] before = stateEnds();
+        int[] justBefore = new int[BROKERS];
+        int[] justAfter = new int[BROKERS];
+        for (int broker = 0; broker < BROKERS; broker++) {
+            request();
+            justBefore[broker] = stateEnds()[broker];
+            for (At at : source.logs.keySet()) {
+                source.run(random.nextInt(100) < requestSteps ? 1 : 0);
+                if (at.partition() == broker) {
+                    ends.put(at, new SourceEnds.End(broker, source.logs.get(at).size()));
+                }
+            }
+            justAfter[broker] = stateEnds()[broker];
+        }
+        request();
+        Map<Integer, SourceEnds.Bracket> brackets = new HashMap<>();
+        for (int i = 0; i < BROKERS && tracker.counts(); i++) {
+            brackets.put(i, new SourceEnds.Bracket(i, before[i], justBefore[i], justAfter[i], stateEnds()[i]));
+        }
+        return new SourceEnds(nowMs, ends, brackets);
+    }
+
+    private void readOffsets(At at, int toOffset) {
+        for (Entry entry : source.logs.get(at).subList((int) tracker.scannedOffset(at), toOffset)) {
+            long offset = entry.header.offset();
+            SortedMap<Long, OffsetRecord> records =
+                    new TreeMap<>(entry.commit == null ? Map.of() : Map.of(offset, entry.commit));
+            entry.header.sendTo((header, position, control) -> {
+                tracker.onOffsets(
+                        at,
+                        offset + 1,
+                        PieceScan.pieceOf(header, position, control).orElseThrow(),
+                        records);
+                return true;
+            });
+        }
+    }
+
+    private void scan(At at, int toOffset) {
+        long scanned = tracker.scannedOffset(at);
+        int from = (int) (scanned < 0 ? Math.min(piecesFrom.get(at), toOffset) : scanned);
+        PieceScan scan = new PieceScan(from, piecesFrom.get(at), Integer.MAX_VALUE);
+        source.logs.get(at).subList(from, toOffset).stream()
+                .filter(entry -> !entry.compacted)
+                .forEach(entry -> entry.header.sendTo(scan));
+        boolean sparse = scan.isSparse() || scan.endOffset() < toOffset;
+        tracker.onScan(at, new LogScan(toOffset, scan.pieces(), sparse, false, 0, 0, false, Cuts.NONE))
+                .ifPresent(problems::add);
+    }
+}
