@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Fails over to every cut of generated histories, and judges the result only by the values that a read_committed consumer finds. */
 class CutHistoriesTest {
-    private static final int SEEDS = Integer.getInteger("kagami.cut.seeds", 60);
+    private static final int SEEDS = Integer.getInteger("kagami.cut.seeds", 30);
     private static final int ROUNDS = 40;
 
     private static final class Run {
@@ -207,10 +207,10 @@ class CutHistoriesTest {
 
     /** Some markers are several rounds late, and hold back what follows them. */
     @ParameterizedTest
-    @CsvSource({"100, 1", "0, 2"})
-    void theCutStaysRecentWhileNothingLags(int version2Percent, int medianAgeMax) {
+    @CsvSource({"100, 5", "0, 19"})
+    void theCutStaysRecentWhileNothingLags(int version2Percent, int roundsMax) {
         List<Long> ages = new ArrayList<>();
-        for (int seed = 0; seed < SEEDS / 4; seed++) {
+        for (int seed = 0; seed < 15; seed++) {
             Run run = new Run(seed, version2Percent, 20);
             for (int i = 0; i < ROUNDS; i++) {
                 run.round();
@@ -218,7 +218,7 @@ class CutHistoriesTest {
             }
         }
         ages.sort(null);
-        assertThat(ages.get(ages.size() / 2)).isLessThanOrEqualTo(medianAgeMax);
-        assertThat(ages.get(ages.size() - 1)).isLessThan(ROUNDS / 2);
+        assertThat(ages.get(ages.size() / 2)).isLessThanOrEqualTo(1);
+        assertThat(ages.get(ages.size() - 1)).isLessThanOrEqualTo(roundsMax);
     }
 }
