@@ -118,7 +118,9 @@ class PromotionMarksTest {
                         new Mark(end, 12, 1, EPOCH, new ControlRecord(ControlRecord.COMMIT, 0)),
                         new Mark(end + 1, 11, 3, EPOCH, new ControlRecord(ControlRecord.COMMIT, 5)),
                         new Mark(end + 2, 10, 0, EPOCH, new ControlRecord(ControlRecord.ABORT, 0)));
-        assertThat(log.view().abortedIn(0, end)).extracting(AbortedTxn::producerId).containsExactly(10L);
+        assertThat(log.view().abortedIn(0, end))
+                .extracting(AbortedTxn::producerId)
+                .containsExactly(10L);
         assertThat(log.view().lastStableOffset()).isEqualTo(end + 3);
     }
 

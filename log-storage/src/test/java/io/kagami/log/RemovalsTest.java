@@ -116,7 +116,8 @@ class RemovalsTest {
             log.force();
             long bytes = log.view().sizeInBytes();
             log.compact(
-                    new Compactor(new PlainRewriter(), Pace.UNLIMITED, new Compactor.Limits(1 << 12, 0.9, 512, 1 << 20)),
+                    new Compactor(
+                            new PlainRewriter(), Pace.UNLIMITED, new Compactor.Limits(1 << 12, 0.9, 512, 1 << 20)),
                     1_000,
                     () -> log.view().sizeInBytes() < bytes ? 0 : Long.MAX_VALUE,
                     Runnable::run);

@@ -18,7 +18,11 @@ public final class Ports {
     public static MirrorContext context(
             MirrorExecutor loop, LocalCluster cluster, LocalGroups groups, FailoverStore failovers) {
         return new MirrorContext(
-                "m", null, loop, new BrokerPorts(null, cluster, null, null, groups, null, null, null, failovers, null), null);
+                "m",
+                null,
+                loop,
+                new BrokerPorts(null, cluster, null, null, groups, null, null, null, failovers, null),
+                null);
     }
 
     /** Implements one method of the interface, and keeps its default methods. */

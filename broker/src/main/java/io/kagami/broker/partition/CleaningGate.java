@@ -61,7 +61,9 @@ public final class CleaningGate {
                 .map(topic -> image.mirrors().get(topic.mirror()))
                 .orElse(null);
         // A coordinator of an earlier release keeps no cut, and would never send the holds.
-        if (mirror == null || !MirrorConfig.keepsCut(mirror.configs()) || !image.brokers().hasFormat8()) {
+        if (mirror == null
+                || !MirrorConfig.keepsCut(mirror.configs())
+                || !image.brokers().hasFormat8()) {
             return CutHold.NONE;
         }
         Map<Uuid, List<CutHold>> byTopic = holds.get(mirror.name());

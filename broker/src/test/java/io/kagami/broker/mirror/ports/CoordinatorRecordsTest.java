@@ -37,7 +37,8 @@ class CoordinatorRecordsTest {
         ByteBuffer value = hex("0000", PRODUCER, status, "00000001 0001 74 00000001 00000002", TIME, TIME);
 
         assertThat(records.state(hex(ID_KEY), value))
-                .contains(new StateRecord("id", step, 7, (short) 3, false, step == Step.PREPARE_COMMIT ? Set.of(AT) : Set.of()));
+                .contains(new StateRecord(
+                        "id", step, 7, (short) 3, false, step == Step.PREPARE_COMMIT ? Set.of(AT) : Set.of()));
     }
 
     @ParameterizedTest
@@ -70,8 +71,10 @@ class CoordinatorRecordsTest {
         String offset = "0000000000000005 00000006";
         String topicIdTag = "01 0010" + "ab".repeat(16);
 
-        assertThat(records.offset(hex(OFFSET_KEY), hex("0003", offset, "0001 6d", TIME))).contains(expected);
-        assertThat(records.offset(hex(OFFSET_KEY), hex("0004", offset, "02 6d", TIME, topicIdTag))).contains(expected);
+        assertThat(records.offset(hex(OFFSET_KEY), hex("0003", offset, "0001 6d", TIME)))
+                .contains(expected);
+        assertThat(records.offset(hex(OFFSET_KEY), hex("0004", offset, "02 6d", TIME, topicIdTag)))
+                .contains(expected);
         assertThat(records.offset(hex(OFFSET_KEY), null)).contains(new OffsetRecord("g", AT, null));
         assertThatIllegalArgumentException().isThrownBy(() -> records.offset(hex(OFFSET_KEY), hex("0005", offset)));
     }

@@ -135,7 +135,8 @@ class LocalBrokerTest {
                     .transactional()
                     .append(0, new byte[1], new byte[1])
                     .build();
-            assertThat(get(partition().appendMirrored(producer, batch)).result()).isEqualTo(Result.APPENDED);
+            assertThat(get(partition().appendMirrored(producer, batch)).result())
+                    .isEqualTo(Result.APPENDED);
         }
         get(cluster.propose(new DesiredSet("m", List.of("t"), Desired.STOPPED, Set.of())));
         get(partition().closeMirror());
@@ -145,7 +146,9 @@ class LocalBrokerTest {
         // The open transaction of producer 2 is not the kept one, because it begins beyond the cut.
         get(broker().commitOpen(id, epoch, new PartitionCut(0, 0, 2, List.of(1L, 2L), List.of(0L), null)));
 
-        assertThat(get(broker().abortOpen(id, epoch))).extracting(aborted -> aborted.producerId()).containsExactly(0L, 2L);
+        assertThat(get(broker().abortOpen(id, epoch)))
+                .extracting(aborted -> aborted.producerId())
+                .containsExactly(0L, 2L);
     }
 
     @Test

@@ -261,7 +261,9 @@ public final class ConsistentCuts {
 
     /** A forced ordinary failover has named these topics. If one is stopping at the cut, the partitions no longer wait for each other. */
     public CompletionStage<Void> onForced(Collection<String> topics) {
-        return topics.stream().flatMap(name -> mirror.cluster().topic(name).stream()).anyMatch(ConsistentCuts::isStoppingAtCut)
+        return topics.stream()
+                        .flatMap(name -> mirror.cluster().topic(name).stream())
+                        .anyMatch(ConsistentCuts::isStoppingAtCut)
                 ? onMissed(StatusCode.CUT_ABANDONED.of())
                 : CompletableFuture.completedFuture(null);
     }

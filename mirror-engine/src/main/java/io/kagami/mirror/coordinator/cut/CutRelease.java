@@ -55,7 +55,11 @@ final class CutRelease {
     private boolean applying;
 
     /** @param clamp sets the offsets as in any other stop */
-    CutRelease(MirrorContext mirror, StoredCut stored, Reset reset, Function<List<FinalLog>, CompletableFuture<Void>> clamp) {
+    CutRelease(
+            MirrorContext mirror,
+            StoredCut stored,
+            Reset reset,
+            Function<List<FinalLog>, CompletableFuture<Void>> clamp) {
         this.mirror = mirror;
         this.stored = stored;
         this.reset = reset;
@@ -68,7 +72,9 @@ final class CutRelease {
         if (header.applied()) {
             return CompletableFuture.completedFuture(null);
         } else if (header.isMissed()) {
-            return releaseAlone(logs.stream().filter(log -> !mirror.leadership().released(log.id())).toList());
+            return releaseAlone(logs.stream()
+                    .filter(log -> !mirror.leadership().released(log.id()))
+                    .toList());
         }
         logs.forEach(
                 log -> ready.merge(log.id(), log, BinaryOperator.maxBy(Comparator.comparingLong(FinalLog::action))));
@@ -102,9 +108,12 @@ final class CutRelease {
     }
 
     private CompletableFuture<Void> reset(List<FinalLog> logs, Function<Set<String>, CompletionStage<Void>> record) {
-        Predicate<MirrorPartition> isNew = id -> id.partition() >= stored.topics().get(id.topic()).partitions().size();
+        Predicate<MirrorPartition> isNew = id ->
+                id.partition() >= stored.topics().get(id.topic()).partitions().size();
         return reset.run(
-                logs.stream().filter(log -> stored.partition(log.id()).isPresent()).toList(),
+                logs.stream()
+                        .filter(log -> stored.partition(log.id()).isPresent())
+                        .toList(),
                 stored.groups(),
                 isNew,
                 record);
@@ -144,17 +153,16 @@ final class CutRelease {
 
     private void apply() {
         applying = true;
-        reset(stopping().stream().map(ready::get).toList(), this::record)
-                .whenComplete((done, failure) -> {
-                    applying = false;
-                    ready.clear();
-                    List<CompletableFuture<Void>> requests = List.copyOf(waiting);
-                    waiting.clear();
-                    requests.forEach(request -> Stages.forward(
-                            failure == null
-                                    ? CompletableFuture.<Void>completedFuture(null)
-                                    : CompletableFuture.<Void>failedFuture(failure),
-                            request));
-                });
+        reset(stopping().stream().map(ready::get).toList(), this::record).whenComplete((done, failure) -> {
+            applying = false;
+            ready.clear();
+            List<CompletableFuture<Void>> requests = List.copyOf(waiting);
+            waiting.clear();
+            requests.forEach(request -> Stages.forward(
+                    failure == null
+                            ? CompletableFuture.<Void>completedFuture(null)
+                            : CompletableFuture.<Void>failedFuture(failure),
+                    request));
+        });
     }
 }

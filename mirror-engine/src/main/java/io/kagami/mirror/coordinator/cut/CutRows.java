@@ -49,7 +49,9 @@ final class CutRows {
 
         /** The first reason stays. Once all partitions have reached the cut, a later doubt changes nothing. */
         Header missed(String why) {
-            return applied || isMissed() ? this : new Header(atMs, counted, groupFilter, checksum, false, why, groupsUnset);
+            return applied || isMissed()
+                    ? this
+                    : new Header(atMs, counted, groupFilter, checksum, false, why, groupsUnset);
         }
 
         boolean isMissed() {

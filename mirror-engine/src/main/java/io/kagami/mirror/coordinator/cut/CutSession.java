@@ -190,7 +190,8 @@ final class CutSession {
 
     /** A topic may seem gone only because a broker's metadata was outdated. */
     private void onConfirmed() {
-        confirmAtMs = scope.gone().isEmpty() ? Long.MAX_VALUE : mirror.executor().elapsedMs() + GONE_MS;
+        confirmAtMs =
+                scope.gone().isEmpty() ? Long.MAX_VALUE : mirror.executor().elapsedMs() + GONE_MS;
     }
 
     /** Turns the errors that no retry removes into a {@link Halt}. */

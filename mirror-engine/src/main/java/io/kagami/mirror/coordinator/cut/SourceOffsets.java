@@ -38,11 +38,7 @@ final class SourceOffsets implements SourceGroups.Reader {
 
     /** Reads the listed groups and the named ones, as far as the mirror selects them. */
     static CompletableFuture<Void> readAll(
-            MirrorContext mirror,
-            SourceCluster source,
-            Set<String> named,
-            Set<At> partitions,
-            Receiver receiver) {
+            MirrorContext mirror, SourceCluster source, Set<String> named, Set<At> partitions, Receiver receiver) {
         SourceOffsets reader = new SourceOffsets(receiver);
         reader.of(mirror, source, named, partitions).read();
         return reader.result;
@@ -65,9 +61,7 @@ final class SourceOffsets implements SourceGroups.Reader {
     @Override
     public void onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs, Runnable next) {
         groups.forEach((group, offsets) -> {
-            offsets.errors()
-                    .values()
-                    .stream()
+            offsets.errors().values().stream()
                     .filter(error -> error != Errors.UNSTABLE_OFFSET_COMMIT)
                     .forEach(error -> onProblem(
                             "an offset of group " + Printable.of(group) + " cannot be read: " + error.name()));

@@ -32,7 +32,14 @@ import org.junit.jupiter.api.Test;
 class CutReleaseTest {
     private static final Uuid ID = new Uuid(1, 2);
     private static final LocalTopic TOPIC = new LocalTopic(
-            "t", ID, 2, new TopicRole.Stopping(new TopicRole.Stop("m", false, false, false, Set.of(Permit.CONSISTENT))), ID, 5, 0, 0);
+            "t",
+            ID,
+            2,
+            new TopicRole.Stopping(new TopicRole.Stop("m", false, false, false, Set.of(Permit.CONSISTENT))),
+            ID,
+            5,
+            0,
+            0);
 
     private final ManualLoop loop = new ManualLoop();
     private final Map<String, Standing> standings = new HashMap<>();

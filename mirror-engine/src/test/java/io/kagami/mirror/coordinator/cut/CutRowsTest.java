@@ -34,22 +34,27 @@ class CutRowsTest {
                 new Uuid(1, 2), 3, List.of(new PartitionCut(4, 7, 9, List.of(5L), List.of(), new Cuts.Cut(1, 6))));
 
         assertThat(hex(CutRows.bytes(topic)))
-                .isEqualTo("0000000000000001" + "0000000000000002" + "0000000000000003" + "01" + "120a04" + "010a" + "00" + "02020c");
-        assertThat(CutRows.topics(Map.of(CutRows.topicRow("t"), CutRows.bytes(topic)))).isEqualTo(Map.of("t", topic));
+                .isEqualTo("0000000000000001" + "0000000000000002" + "0000000000000003" + "01" + "120a04" + "010a"
+                        + "00" + "02020c");
+        assertThat(CutRows.topics(Map.of(CutRows.topicRow("t"), CutRows.bytes(topic))))
+                .isEqualTo(Map.of("t", topic));
         assertThat(topic.partition(1)).isEqualTo(PartitionCut.EMPTY);
     }
 
     @Test
     void group() {
-        GroupOffsets group = new GroupOffsets("a/\u00e4/" + "b".repeat(32_000), "t", true, Map.of(1, new There(5, -1, "m")));
+        GroupOffsets group =
+                new GroupOffsets("a/\u00e4/" + "b".repeat(32_000), "t", true, Map.of(1, new There(5, -1, "m")));
 
         assertThat(hex(CutRows.bytes(group))).isEqualTo("01" + "01" + "020a01" + "016d");
-        assertThat(CutRows.groups(Map.of(CutRows.groupRow(group), CutRows.bytes(group)))).containsExactly(group);
+        assertThat(CutRows.groups(Map.of(CutRows.groupRow(group), CutRows.bytes(group))))
+                .containsExactly(group);
     }
 
     @Test
     void onlyATransactionalGroupHasARowWithoutOffsets() {
         assertThat(CutRows.bytes(new GroupOffsets("g", "t", false, Map.of()))).isNull();
-        assertThat(hex(CutRows.bytes(new GroupOffsets("g", "t", true, Map.of())))).isEqualTo("0100");
+        assertThat(hex(CutRows.bytes(new GroupOffsets("g", "t", true, Map.of()))))
+                .isEqualTo("0100");
     }
 }

@@ -72,7 +72,8 @@ class StoredCutTest {
         assertThat(endOf(successor)).isEqualTo(10);
         assertThat(successor.groups()).containsExactly(group("a", 1), group("b", 3));
         assertThat(successor.ageMs()).isEqualTo(700);
-        assertThat(successor.partition(new MirrorPartition("m", "t", new Uuid(9, 9), 0))).isEmpty();
+        assertThat(successor.partition(new MirrorPartition("m", "t", new Uuid(9, 9), 0)))
+                .isEmpty();
     }
 
     @Test
@@ -136,7 +137,9 @@ class StoredCutTest {
 
         assertThatThrownBy(() -> replace(false, 20, group("x".repeat(5 << 20), 1)))
                 .cause()
-                .isInstanceOfSatisfying(Halt.class, halt -> assertThat(halt.notice().is(StatusCode.CUT_TOO_LARGE)).isTrue());
+                .isInstanceOfSatisfying(
+                        Halt.class, halt -> assertThat(halt.notice().is(StatusCode.CUT_TOO_LARGE))
+                                .isTrue());
         assertThat(endOf(loaded())).isEqualTo(10);
     }
 }

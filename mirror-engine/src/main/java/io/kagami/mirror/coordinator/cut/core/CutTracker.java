@@ -93,7 +93,8 @@ public final class CutTracker {
     /** The ends must have been requested after all earlier input. Returns why this tracker cannot continue, if it cannot. */
     public Optional<Notice> onEnds(SourceEnds ends) {
         for (TrackedLog log : logs.values()) {
-            // After an unclean election or a re-creation, the source's offsets denote other records than the copied ones.
+            // After an unclean election or a re-creation, the source's offsets denote other records than the copied
+            // ones.
             if (ends.logs().get(log.at()).offset() < log.scannedOffset()) {
                 return Optional.of(StatusCode.CUT_LOG_TRUNCATED.of(log + " on the source"));
             }
@@ -382,8 +383,6 @@ public final class CutTracker {
     }
 
     private long plainCommits() {
-        return barriers.stream()
-                .mapToLong(Barrier::size)
-                .sum();
+        return barriers.stream().mapToLong(Barrier::size).sum();
     }
 }

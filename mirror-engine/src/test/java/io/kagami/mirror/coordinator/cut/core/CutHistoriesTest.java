@@ -143,6 +143,7 @@ class CutHistoriesTest {
         private void judge() {
             Map<At, TreeMap<Long, Long>> logs = new HashMap<>();
             copied.keySet().forEach(at -> logs.put(at, failOver(at)));
+            for (int stage = 0; stage < Source.STAGES; stage++) {
                 List<Long> consumed = new ArrayList<>();
                 List<Long> produced = new ArrayList<>();
                 for (int partition = 0; partition < Source.PARTITIONS; partition++) {
