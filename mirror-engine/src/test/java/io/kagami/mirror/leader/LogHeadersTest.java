@@ -71,7 +71,8 @@ class LogHeadersTest {
     private long read(long fromOffset, long toOffset, long bytesMax, int batchesMax) {
         seen.clear();
         return new LogHeaders().read(log.view(), fromOffset, toOffset, bytesMax, (header, at, control) -> {
-            seen.add(new Batch(BatchHeader.baseOffset(header, at), BatchHeader.sizeInBytes(header, at), control.type()));
+            seen.add(
+                    new Batch(BatchHeader.baseOffset(header, at), BatchHeader.sizeInBytes(header, at), control.type()));
             return seen.size() < batchesMax;
         });
     }

@@ -48,7 +48,8 @@ public enum Remedy {
             "To delete them and continue at the source's log start offset, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`"),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
     FAIL_OVER_WITHOUT_CUT("A failover without --consistent remains possible"),
-    ABANDON_CUT("To release the others without the guarantee, repeat the failover with --force and without --consistent"),
+    ABANDON_CUT(
+            "To release the others without the guarantee, repeat the failover with --force and without --consistent"),
     KEEP_CUT(
             "Set the mirror config failover.consistent=true, and allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
     GIVE_OFFSET_GAP("Give --offset-gap a number that exceeds what a partition of the source can have received"),

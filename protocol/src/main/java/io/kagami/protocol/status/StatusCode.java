@@ -54,7 +54,8 @@ public enum StatusCode {
     CUT_LOG_CLEANED("retention or compaction has passed the cut in {partition}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_LOG_UNREADABLE(
             "the log of {partition} cannot be compared with the cut: {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),
-    CUT_NOT_REACHED("no partition becomes writable before these have reached the cut: {partitions}", Remedy.ABANDON_CUT),
+    CUT_NOT_REACHED(
+            "no partition becomes writable before these have reached the cut: {partitions}", Remedy.ABANDON_CUT),
     CUT_ABANDONED("a forced failover without --consistent ended the wait for the other partitions"),
     CUT_RECOMMENDED(
             "these topics have transactional producers, whose work a failover can tear or repeat: {names}",

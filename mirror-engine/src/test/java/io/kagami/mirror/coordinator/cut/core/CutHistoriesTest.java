@@ -50,7 +50,9 @@ class CutHistoriesTest {
             this.random = new Random(new Random(seed).nextLong());
             this.source = new Source(random, version2Percent);
             this.requestSteps = requestSteps;
-            source.logs.keySet().stream().filter(at -> !Follower.isOffsetsLog(at)).forEach(at -> copied.put(at, 0));
+            source.logs.keySet().stream()
+                    .filter(at -> !Follower.isOffsetsLog(at))
+                    .forEach(at -> copied.put(at, 0));
             source.run(random.nextInt(600));
             restart();
         }
@@ -90,7 +92,9 @@ class CutHistoriesTest {
                 }
                 cut.offsets().forEach(group -> {
                     offsets.keySet().removeIf(at -> at.topic().equals(group.topic()));
-                    group.offsets().forEach((partition, value) -> offsets.put(new At(group.topic(), partition), value.offset()));
+                    group.offsets()
+                            .forEach((partition, value) ->
+                                    offsets.put(new At(group.topic(), partition), value.offset()));
                 });
                 continued = true;
                 last = cut;
@@ -108,14 +112,19 @@ class CutHistoriesTest {
                     .filter(entry -> !entry.compacted)
                     .toList();
             TailScan tail = new TailScan(cut);
-            log.stream().filter(entry -> entry.header.offset() >= cut.endOffset()).forEach(entry -> entry.header.sendTo(tail));
+            log.stream()
+                    .filter(entry -> entry.header.offset() >= cut.endOffset())
+                    .forEach(entry -> entry.header.sendTo(tail));
             long truncation = tail.plan(0, copied.get(at)).truncationOffset();
             long end = truncation < 0 ? copied.get(at) : truncation;
-            assertThat(offsets.getOrDefault(at, 0L)).as("seed %d: the offset in %s", seed, at).isLessThanOrEqualTo(end);
+            assertThat(offsets.getOrDefault(at, 0L))
+                    .as("seed %d: the offset in %s", seed, at)
+                    .isLessThanOrEqualTo(end);
 
             List<Entry> visible = new ArrayList<>();
             Map<Long, List<Entry>> open = new HashMap<>();
-            for (Entry entry : log.stream().takeWhile(each -> each.header.offset() < end).toList()) {
+            for (Entry entry :
+                    log.stream().takeWhile(each -> each.header.offset() < end).toList()) {
                 List<Entry> piece = open.computeIfAbsent(entry.header.producerId(), id -> new ArrayList<>());
                 Kind kind = entry.header.kind();
                 if (kind == Kind.DATA || kind == Kind.PLAIN) {
@@ -173,7 +182,8 @@ class CutHistoriesTest {
             }
             assertThat(last).as("seed %d", seed).isNotNull();
             assertThat(last.atMs()).as("seed %d", seed).isEqualTo(round);
-            copied.forEach((at, end) -> assertThat(last.topics().get(at.topic()).get(at.partition()).stableOffset())
+            copied.forEach((at, end) -> assertThat(
+                            last.topics().get(at.topic()).get(at.partition()).stableOffset())
                     .as("seed %d: %s", seed, at)
                     .isEqualTo((long) end));
             assertThat(follower.tracker.size()).as("seed %d", seed).isLessThan(20);

@@ -70,7 +70,8 @@ class CutTrackerTest {
         scan(OUT, output, 0);
         output.clear();
         if (commitsKnown) {
-            states.forEach(state -> assertThat(tracker.onState(0, stateOffset++, state, nowMs)).isEmpty());
+            states.forEach(state ->
+                    assertThat(tracker.onState(0, stateOffset++, state, nowMs)).isEmpty());
             states.clear();
         }
         assertThat(tracker.advance(commitsKnown)).isEmpty();
@@ -197,7 +198,8 @@ class CutTrackerTest {
         settle();
         ends.put(IN, 99L);
 
-        assertThat(tracker.onEnds(ends()).orElseThrow().is(StatusCode.CUT_LOG_TRUNCATED)).isTrue();
+        assertThat(tracker.onEnds(ends()).orElseThrow().is(StatusCode.CUT_LOG_TRUNCATED))
+                .isTrue();
     }
 
     @Test
