@@ -39,8 +39,14 @@ public final class FailoverAction extends StopAction {
     private boolean consistent;
 
     @Option(
+            names = "--latest-offsets",
+            description =
+                    "Leave the groups at their latest synced offsets. They repeat less, but can skip work whose output is not mirrored.")
+    private boolean latestOffsets;
+
+    @Option(
             names = "--offset-gap",
-            paramLabel = "N|auto",
+            paramLabel = "N",
             converter = OffsetGapConverter.class,
             description =
                     "Skip N offsets above the source's last known end, for consumers that store their own offsets, such as Flink. 'auto' estimates N.")
@@ -87,7 +93,9 @@ public final class FailoverAction extends StopAction {
 
     @Override
     protected MirrorTopicsRequest request(List<String> options) {
-        return super.request(options).withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap);
+        return super.request(options)
+                .withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap)
+                .withLatestOffsets(latestOffsets);
     }
 
     @Override

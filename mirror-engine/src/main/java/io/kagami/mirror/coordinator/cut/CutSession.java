@@ -20,6 +20,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceLogs;
 import io.kagami.mirror.source.SourceLogs.Offset;
+import io.kagami.mirror.sync.CommitTail;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.OffsetQuery;
@@ -63,6 +64,7 @@ final class CutSession {
     private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final Flow flow;
+    private final CommitTail commits;
     private final CutScope scope;
     private final SourceLogs sourceLogs;
     private final CutTracker tracker;
@@ -76,11 +78,13 @@ final class CutSession {
     /** From this time on, the source is not read before its metadata has confirmed the scope. */
     private long confirmAtMs;
 
-    CutSession(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, CutScope scope) {
+    CutSession(
+            MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, CommitTail commits, CutScope scope) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
         this.flow = new Flow(mirror.executor());
+        this.commits = commits;
         this.scope = scope;
         this.sourceLogs = new SourceLogs(mirror, source);
         this.logs = Stream.concat(scope.mirroredPartitions().stream(), scope.offsets().all().stream())
@@ -137,9 +141,15 @@ final class CutSession {
      */
     CompletableFuture<Optional<Throwable>> round(BiConsumer<MirrorPartition, Cuts> scanned) {
         readFailure = null;
-        return tolerate(() -> readEnds().thenAccept(ends -> require(tracker.onEnds(ends))))
+        CompletableFuture<SourceEnds> ends = new CompletableFuture<>();
+        return tolerate(() -> readEnds().thenAccept(read -> {
+                    require(tracker.onEnds(read));
+                    ends.complete(read);
+                }))
                 .thenCompose(read -> flow.delay(SETTLE_MS))
-                .thenCompose(settled -> CompletableFuture.allOf(tolerate(this::readOffsets), scan(scanned)))
+                .thenCompose(settled -> CompletableFuture.allOf(
+                        tolerate(() -> readOffsets().thenRun(() -> ends.thenAccept(this::onOffsetsRead))),
+                        scan(scanned)))
                 .thenCompose(read -> tolerate(this::readStates))
                 .thenCompose(commitsKnown -> {
                     require(tracker.advance(commitsKnown));
@@ -280,6 +290,15 @@ final class CutSession {
                 (at, from, batches) -> decode(at, from, batches, batch -> onOffsets(at, batch)));
     }
 
+    /** A new leader's fetch response can have an outdated high watermark, so only the listed end offsets show that no commit is missing. */
+    private void onOffsetsRead(SourceEnds ends) {
+        if (offsetsPositions.entrySet().stream()
+                .allMatch(each ->
+                        each.getValue() >= ends.logs().get(each.getKey()).offset())) {
+            commits.onRead(ends.readAtMs());
+        }
+    }
+
     private void onOffsets(At at, BatchView batch) {
         SortedMap<Long, OffsetRecord> records = new TreeMap<>();
         if (!batch.control()) {
@@ -290,6 +309,7 @@ final class CutSession {
         Piece piece = PieceScan.pieceOf(batch.bytes(), 0, ControlRecord.of(batch.bytes(), 0))
                 .orElse(null);
         tracker.onOffsets(at, batch.lastOffset() + 1, piece, records);
+        commits.onBatch(at, piece, records.values());
     }
 
     /** The ends come from ListOffsets, because a new leader's fetch responses can have an outdated high watermark. */
@@ -344,5 +364,6 @@ final class CutSession {
 
     void close() {
         sourceLogs.close();
+        commits.close();
     }
 }

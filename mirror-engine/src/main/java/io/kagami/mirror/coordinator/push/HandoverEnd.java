@@ -163,6 +163,7 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                 null,
                 true,
                 null,
-                false);
+                false,
+                List.of());
     }
 }

@@ -97,6 +97,10 @@ public final class PendingStop {
         return request.permits().contains(Permit.CONSISTENT);
     }
 
+    boolean keepsLatestOffsets() {
+        return request.permits().contains(Permit.LATEST_OFFSETS);
+    }
+
     boolean hasOffsetGap() {
         return request.permits().contains(Permit.OFFSET_GAP);
     }

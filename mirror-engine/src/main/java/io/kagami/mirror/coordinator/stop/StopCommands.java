@@ -159,16 +159,16 @@ public final class StopCommands {
                         }),
                         recorded -> {},
                         stop.operation()::fail);
+            } else if (stop.drains()) {
+                record(stop, topics);
             } else {
                 mirror.whenDone(
-                        receipts.cuts().onForced(forced && !stop.isConsistent() ? stop.alreadyStopped() : List.of()),
-                        done -> {
-                            if (stop.hasOffsetGap()) {
-                                mirror.onLoop(recordWithGap(stop, admitted), recorded -> {}, stop.operation()::fail);
-                            } else {
-                                record(stop, topics);
-                            }
-                        },
+                        receipts.cuts()
+                                .onForced(forced && !stop.isConsistent() ? stop.alreadyStopped() : List.of())
+                                .thenCompose(abandoned ->
+                                        syncs.covered().choose(admitted, stop.keepsLatestOffsets(), receipts::syncAgeMs))
+                                .thenCompose(chosen -> recordWithGap(stop, admitted)),
+                        recorded -> {},
                         stop.operation()::fail);
             }
         });
