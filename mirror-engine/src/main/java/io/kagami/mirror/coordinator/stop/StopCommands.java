@@ -165,8 +165,8 @@ public final class StopCommands {
                 mirror.whenDone(
                         receipts.cuts()
                                 .onForced(forced && !stop.isConsistent() ? stop.alreadyStopped() : List.of())
-                                .thenCompose(abandoned ->
-                                        syncs.covered().choose(admitted, stop.keepsLatestOffsets(), receipts::syncAgeMs))
+                                .thenCompose(abandoned -> syncs.covered()
+                                        .choose(admitted, stop.keepsLatestOffsets(), receipts::syncAgeMs))
                                 .thenCompose(chosen -> recordWithGap(stop, admitted)),
                         recorded -> {},
                         stop.operation()::fail);

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 /** The bytes are stored, and must not change. */
 class CutRowsTest {
     private static String hex(ByteBuffer row) {
-        return HexFormat.of().formatHex(row.array());
+        byte[] bytes = new byte[row.remaining()];
+        row.get(bytes);
+        return HexFormat.of().formatHex(bytes);
     }
 
     @Test

@@ -8,6 +8,6 @@ final class Entries {
 
     /** For an object that holds this text, which may be null. */
     static long of(String text) {
-        return 1 + (text == null ? 0 : text.length() / CHARACTERS_PER_ENTRY);
+        return 1L + (text == null ? 0 : text.length() / CHARACTERS_PER_ENTRY);
     }
 }
