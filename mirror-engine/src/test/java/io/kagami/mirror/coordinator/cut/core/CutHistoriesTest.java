@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
@@ -106,7 +107,7 @@ class CutHistoriesTest {
         }
 
         /** By offset, the values that are visible after a failover of what has been copied by now. */
-        private TreeMap<Long, Long> failOver(At at) {
+        private NavigableMap<Long, Long> failOver(At at) {
             PartitionCut cut = last.topics().get(at.topic()).get(at.partition());
             List<Entry> log = source.logs.get(at).subList(0, copied.get(at)).stream()
                     .filter(entry -> !entry.compacted)
@@ -138,7 +139,7 @@ class CutHistoriesTest {
                     .map(open::get)
                     .filter(piece -> !piece.isEmpty() && piece.get(0).header.offset() < cut.endOffset())
                     .forEach(visible::addAll);
-            TreeMap<Long, Long> values = new TreeMap<>();
+            NavigableMap<Long, Long> values = new TreeMap<>();
             visible.forEach(entry -> values.put(entry.header.offset(), entry.value));
             assertThat(List.copyOf(values.headMap(cut.stableOffset()).keySet()))
                     .as("seed %d: the records below the stable offset of %s", seed, at)
@@ -150,7 +151,7 @@ class CutHistoriesTest {
         }
 
         private void judge() {
-            Map<At, TreeMap<Long, Long>> logs = new HashMap<>();
+            Map<At, NavigableMap<Long, Long>> logs = new HashMap<>();
             copied.keySet().forEach(at -> logs.put(at, failOver(at)));
             for (int stage = 0; stage < Source.STAGES; stage++) {
                 List<Long> consumed = new ArrayList<>();
@@ -160,7 +161,7 @@ class CutHistoriesTest {
                     Map<Long, Long> taken = logs.get(input).headMap(offsets.getOrDefault(input, 0L));
                     consumed.addAll(taken.values());
                     produced.addAll(logs.get(Source.data(stage + 1, partition)).values());
-                    TreeMap<Long, Long> counts = logs.get(Source.changelog(stage, partition));
+                    NavigableMap<Long, Long> counts = logs.get(Source.changelog(stage, partition));
                     assertThat(counts.isEmpty() ? 0 : counts.lastEntry().getValue())
                             .as("seed %d, round %d: the state for %s", seed, round, input)
                             .isEqualTo(taken.size());
