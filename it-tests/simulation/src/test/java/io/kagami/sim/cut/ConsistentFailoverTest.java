@@ -1,7 +1,7 @@
 package io.kagami.sim.cut;
 
-import static org.assertj.core.api.Assertions.tuple;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
@@ -77,7 +77,9 @@ class ConsistentFailoverTest {
     }
 
     private void awaitFreshCut() {
-        awaitCut("a fresh cut", cut -> cut.isProven() && cut.ageMs() < 3_000 && cut.notes().isEmpty());
+        awaitCut(
+                "a fresh cut",
+                cut -> cut.isProven() && cut.ageMs() < 3_000 && cut.notes().isEmpty());
     }
 
     private void startWithCut() {
@@ -133,8 +135,11 @@ class ConsistentFailoverTest {
 
     private void assertReachedCut() {
         world.await("the receipts", this::haveReceipts);
-        assertThat(topics()).allSatisfy(name -> assertThat(
-                        world.auditor.stores().receipt(world.topic(name)).orElseThrow().cut())
+        assertThat(topics()).allSatisfy(name -> assertThat(world.auditor
+                        .stores()
+                        .receipt(world.topic(name))
+                        .orElseThrow()
+                        .cut())
                 .as(name)
                 .isNotNull());
         audit.readBack();
@@ -148,7 +153,8 @@ class ConsistentFailoverTest {
 
     /** Returns the reason. */
     private Notice assertRefused(String selection, StatusCode code) {
-        List<Long> before = topics().map(name -> world.topic(name).desiredIndex()).toList();
+        List<Long> before =
+                topics().map(name -> world.topic(name).desiredIndex()).toList();
         assertThat(TargetWorld.refusal(world.operator.stop(selection, Permit.CONSISTENT, Permit.DRY_RUN)))
                 .containsOnly(code);
         MirrorResponse response = world.operator.stop(selection, Permit.CONSISTENT);
@@ -193,7 +199,8 @@ class ConsistentFailoverTest {
                     .isZero();
             assertReachedCut();
             assertUntangled();
-            assertThat(world.operator.receipts()).allMatch(receipt -> receipt.cut().counted() == (version == 1));
+            assertThat(world.operator.receipts())
+                    .allMatch(receipt -> receipt.cut().counted() == (version == 1));
         });
     }
 
@@ -328,7 +335,8 @@ class ConsistentFailoverTest {
             var log = world.source.create("third", 1).partitions.get(0);
             log.delayMs = Integer.MAX_VALUE;
             world.source.produce(log);
-            awaitCut("an omitted topic", cut -> cut.notes().stream().anyMatch(note -> note.is(StatusCode.CUT_OMITS_TOPICS)));
+            awaitCut("an omitted topic", cut -> cut.notes().stream()
+                    .anyMatch(note -> note.is(StatusCode.CUT_OMITS_TOPICS)));
             world.run(2_000);
             assertRefused(ALL, StatusCode.CUT_OMITS_TOPICS);
             log.delayMs = 0;
@@ -388,7 +396,8 @@ class ConsistentFailoverTest {
             pipelines.release();
             awaitFreshCut();
             failOver();
-            assertThat(Snapshot.ofRequests(world.applications, SHARED, List.of()).visible())
+            assertThat(Snapshot.ofRequests(world.applications, SHARED, List.of())
+                            .visible())
                     .extracting(record -> Utils.utf8(record.value()))
                     .containsExactly("kept", "torn");
         });

@@ -1,11 +1,10 @@
 package io.kagami.sim.cut;
 
-import java.util.Collections;
-import io.kagami.sim.fault.Fault;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.sim.fault.Fault;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.ReplicaLog;
 import io.kagami.sim.world.Invariant;
@@ -13,6 +12,7 @@ import io.kagami.sim.world.NodeFiles;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -110,7 +110,8 @@ public final class CutAudit {
             if (!Boolean.FALSE.equals(mirrored.put(name, follows)) && !follows) {
                 Stop stop = stops.computeIfAbsent(
                         topic.desiredIndex(),
-                        id -> new Stop(id, world.nowMs(), topic.role().lastStop().isConsistent()));
+                        id -> new Stop(
+                                id, world.nowMs(), topic.role().lastStop().isConsistent()));
                 stop.topics.add(topic);
                 if (stop.consistent) {
                     facts.add(Fact.ACCEPTED);
@@ -121,7 +122,9 @@ public final class CutAudit {
                             new TopicPartition(name, number),
                             log == null
                                     ? List.of()
-                                    : List.copyOf(new TreeMap<>(log.batches()).headMap(world.auditor.copiedEnd(topic, number)).values()));
+                                    : List.copyOf(new TreeMap<>(log.batches())
+                                            .headMap(world.auditor.copiedEnd(topic, number))
+                                            .values()));
                 }
             }
         }
@@ -205,7 +208,9 @@ public final class CutAudit {
                 skipped.isEmpty(),
                 Invariant.GROUP_OFFSETS,
                 () -> "The output of " + skipped + " is missing and its input is skipped, despite " + receipt);
-        if (!stop.consistent && receipt.topic().equals(Pipelines.TICKS) && stop.receipts.containsKey(Pipelines.COPIES)) {
+        if (!stop.consistent
+                && receipt.topic().equals(Pipelines.TICKS)
+                && stop.receipts.containsKey(Pipelines.COPIES)) {
             facts.add(Fact.COVERED);
         }
     }
@@ -235,7 +240,9 @@ public final class CutAudit {
         List<LedgerEntry> entries = world.auditor.stores().ledger(receipt.topicId(), partition.partition()).stream()
                 .filter(entry -> entry.kind() == LedgerEntry.Kind.BEYOND_CUT && entry.mark() == stop.id)
                 .toList();
-        for (ReplicaLog.Stored dropped : stop.before.get(partition).stream().filter(batch -> batch.next() > end).toList()) {
+        for (ReplicaLog.Stored dropped : stop.before.get(partition).stream()
+                .filter(batch -> batch.next() > end)
+                .toList()) {
             facts.add(Fact.TRUNCATED);
             require(
                     stop,
@@ -243,7 +250,7 @@ public final class CutAudit {
                     () -> partition + " has lost " + dropped + ", which is in no salvage file of " + entries);
         }
         if (world.log(partition.topic(), partition.partition()).batches().values().stream()
-.filter(batch -> batch.base() >= end)
+                .filter(batch -> batch.base() >= end)
                 .map(ReplicaLog.Stored::header)
                 .anyMatch(batch -> batch.isControlBatch()
                         && ControlRecordType.parse(batch.iterator().next().key()) == ControlRecordType.COMMIT)) {

@@ -56,7 +56,8 @@ public final class Pipelines {
     private static final long FIRST_PRODUCER_ID = 60_000;
 
     public static final List<TopicPartition> PARTITIONS = TOPICS.stream()
-            .flatMap(topic -> IntStream.range(0, partitions(topic)).mapToObj(number -> new TopicPartition(topic, number)))
+            .flatMap(topic ->
+                    IntStream.range(0, partitions(topic)).mapToObj(number -> new TopicPartition(topic, number)))
             .toList();
 
     private final PipelineMix mix;
@@ -124,7 +125,8 @@ public final class Pipelines {
         source.create(topic, partitions(topic));
         Map<String, String> configs = new TreeMap<>();
         if (topic.equals(CHANGELOG)) {
-            configs.putAll(Map.of("cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01", "segment.ms", "1500"));
+            configs.putAll(
+                    Map.of("cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01", "segment.ms", "1500"));
         } else if (expires(topic)) {
             configs.putAll(Map.of("retention.ms", Integer.toString(mix.retentionMs()), "segment.ms", "1500"));
         }
@@ -172,7 +174,8 @@ public final class Pipelines {
 
     /** Lets the mirror lag behind some partitions, each by its own time of up to so long. */
     public void delayFetches(int msMax) {
-        PARTITIONS.forEach(partition -> log(partition).delayMs = random.nextInt(3) == 0 ? random.nextInt(msMax + 1) : 0);
+        PARTITIONS.forEach(
+                partition -> log(partition).delayMs = random.nextInt(3) == 0 ? random.nextInt(msMax + 1) : 0);
     }
 
     /** In the order of their start. */
@@ -223,7 +226,8 @@ public final class Pipelines {
     /** A retry can repeat the record. */
     private void write(Output output) {
         for (long offset = -1; offset < 0; ) {
-            offset = target.writeAndWait(log(output.partition), MemoryRecords.withRecords(Compression.NONE, encode(output)));
+            offset = target.writeAndWait(
+                    log(output.partition), MemoryRecords.withRecords(Compression.NONE, encode(output)));
             output.offset = offset < 0 ? output.offset : offset;
         }
     }
@@ -307,8 +311,9 @@ public final class Pipelines {
     }
 
     private void process(String group, TransactionalId member, List<Task> all) {
-        List<Task> tasks =
-                all.stream().filter(task -> task.owner == member && isReady(group, task)).toList();
+        List<Task> tasks = all.stream()
+                .filter(task -> task.owner == member && isReady(group, task))
+                .toList();
         Unit polled = new Unit("a poll", null, group);
         tasks.forEach(task -> poll(polled, task.input));
         if (polled.inputs.isEmpty() && !mishap(0.5)) {

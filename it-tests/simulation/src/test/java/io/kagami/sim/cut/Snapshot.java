@@ -1,7 +1,7 @@
 package io.kagami.sim.cut;
 
-import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.mirror.Applications;
@@ -32,7 +32,8 @@ record Snapshot(long startOffset, List<Record> visible, Map<String, Long> offset
         TopicImage groups = world.topic(Transactions.OFFSETS);
         if (!isFollowed(world, world.topic(partition.topic()), partition.partition())
                 || (groups != null
-                        && !IntStream.range(0, groups.partitions()).allMatch(each -> isFollowed(world, groups, each)))) {
+                        && !IntStream.range(0, groups.partitions())
+                                .allMatch(each -> isFollowed(world, groups, each)))) {
             return Optional.empty();
         }
         ReplicaLog log = world.log(partition.topic(), partition.partition()).reread();
@@ -71,7 +72,8 @@ record Snapshot(long startOffset, List<Record> visible, Map<String, Long> offset
             long start = reader.records.offset(partition, Records.EARLIEST, IsolationLevel.READ_COMMITTED);
             long end = reader.records.offset(partition, Records.LATEST, IsolationLevel.READ_COMMITTED);
             Map<String, Long> offsets = new HashMap<>();
-            groups.forEach(group -> offsets.put(group, reader.committed(group, partition.topic(), partition.partition())));
+            groups.forEach(
+                    group -> offsets.put(group, reader.committed(group, partition.topic(), partition.partition())));
             return new Snapshot(start, reader.records.consume(partition, start, end), offsets);
         });
     }

@@ -70,8 +70,9 @@ public final class StopKiller {
                 .filter(node -> node.process() == world.scheduler().process())
                 .findAny()
                 .orElseThrow();
-        int coordinator = world.image() == null ? -1 :
-                world.image().topics().get("__mirror_state").partition(0).leader();
+        int coordinator = world.image() == null
+                ? -1
+                : world.image().topics().get("__mirror_state").partition(0).leader();
         world.note("FAULT", "the " + victim + " is killed at " + name);
         kill.accept(victim == Victim.LEADER || coordinator < 0 ? current : world.node(coordinator));
         if (!current.running()) {

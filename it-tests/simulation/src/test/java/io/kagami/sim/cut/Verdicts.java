@@ -60,7 +60,8 @@ final class Verdicts {
                                 .anyMatch(each -> each.getKey().topic().equals(inputTopic)
                                         && hasPassed(unit.group, each.getKey(), each.getValue())))
                 .filter(unit -> unit.outputs.stream()
-                        .anyMatch(output -> !output.partition.topic().equals(Pipelines.CHANGELOG) && isMissing(output)));
+                        .anyMatch(
+                                output -> !output.partition.topic().equals(Pipelines.CHANGELOG) && isMissing(output)));
     }
 
     private boolean hasPassed(String group, TopicPartition partition, long offset) {
@@ -146,9 +147,9 @@ final class Verdicts {
             long position = snapshot.position(group);
             if (partition.topic().equals(topic)
                     && position > snapshot.startOffset()
-                    && committed.stream()
-                            .noneMatch(unit -> unit.offsets.getOrDefault(partition, -1L) == position)) {
-                faults.add(group + " resumes " + partition + " at " + position + ", which no transaction has committed");
+                    && committed.stream().noneMatch(unit -> unit.offsets.getOrDefault(partition, -1L) == position)) {
+                faults.add(
+                        group + " resumes " + partition + " at " + position + ", which no transaction has committed");
             }
         });
     }

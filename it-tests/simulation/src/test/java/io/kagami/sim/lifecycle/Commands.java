@@ -84,10 +84,6 @@ final class Commands {
     }
 
     void awaitIdle() {
-        if (!world.simulated.scheduler().awaitUntil(60_000, this::areIdle)) { // DEBUG
-            for (int i = 0; i < 4; i++) { // DEBUG
-                System.out.println("DEBUG " + operator.describe() + operator.cli("operations", "list") + world.topics().stream().map(t -> world.mirror.topic(t).role() + "").toList()); world.mirror.run(700); } // DEBUG
-            throw new AssertionError("DEBUG slow " + world.mirror.auditor.operations().running()); } // DEBUG
         world.simulated.await(
                 RESPONSE_MS,
                 this::areIdle,

@@ -25,8 +25,8 @@ final class CutOrders {
     }
 
     MirrorResponse watch(Supplier<MirrorResponse> request) {
-        boolean alone = sent == answered
-                && world.mirror.auditor.operations().running().isEmpty();
+        boolean alone =
+                sent == answered && world.mirror.auditor.operations().running().isEmpty();
         int number = ++sent;
         long index = world.mirror.auditor.image().index();
         facts.add(CutTally.ASKED);
@@ -52,7 +52,9 @@ final class CutOrders {
     private static String codes(Notice notice) {
         return String.join(
                 " ",
-                Stream.concat(Stream.of(notice.code()), Stream.ofNullable(notice.values().get(Notice.CAUSE)))
+                Stream.concat(
+                                Stream.of(notice.code()),
+                                Stream.ofNullable(notice.values().get(Notice.CAUSE)))
                         .toList());
     }
 }

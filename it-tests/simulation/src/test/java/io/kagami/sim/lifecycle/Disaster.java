@@ -47,13 +47,21 @@ final class Disaster {
         }
         for (int attempt = 0; attempt < ATTEMPTS && !mirrored().isEmpty(); attempt++) {
             world.mirror.run((long) attempt * RETRY_MS);
-            Order order = new Order(command, mirrored(), world.failoverOptions(command, random.nextBoolean() ? Order.SMALL_GAP : Order.ESTIMATED_GAP), Order.TIMEOUT_MS);
+            Order order = new Order(
+                    command,
+                    mirrored(),
+                    world.failoverOptions(command, random.nextBoolean() ? Order.SMALL_GAP : Order.ESTIMATED_GAP),
+                    Order.TIMEOUT_MS);
             commands.start(attempt > 0 && random.nextBoolean() ? order.with("force") : order);
             if (attempt == 0 && !kills) {
                 world.mirror.run(random.nextInt(STOP_MS));
                 startFault();
             }
-            world.simulated.scheduler().awaitUntil(Order.TIMEOUT_MS, () -> commands.areIdle() || mirrored().isEmpty());
+            world.simulated
+                    .scheduler()
+                    .awaitUntil(
+                            Order.TIMEOUT_MS,
+                            () -> commands.areIdle() || mirrored().isEmpty());
         }
         world.simulated.scheduler().awaitUntil(RETRY_MS, commands::areIdle);
     }
@@ -67,7 +75,8 @@ final class Disaster {
 
     private List<String> mirrored() {
         return world.topics().stream()
-                .filter(name -> world.role(name) != Role.ABSENT && world.role(name).followsSource())
+                .filter(name ->
+                        world.role(name) != Role.ABSENT && world.role(name).followsSource())
                 .toList();
     }
 
@@ -75,8 +84,11 @@ final class Disaster {
     void complete() {
         killer.disarm();
         for (int attempt = 0; attempt < ATTEMPTS && !mirrored().isEmpty(); attempt++) {
-            Order order =
-                    new Order(Command.FAILOVER, mirrored(), world.failoverOptions(Command.FAILOVER, Order.SMALL_GAP), Order.TIMEOUT_MS);
+            Order order = new Order(
+                    Command.FAILOVER,
+                    mirrored(),
+                    world.failoverOptions(Command.FAILOVER, Order.SMALL_GAP),
+                    Order.TIMEOUT_MS);
             commands.start(attempt > 0 ? order.with("force") : order);
             commands.awaitIdle();
         }

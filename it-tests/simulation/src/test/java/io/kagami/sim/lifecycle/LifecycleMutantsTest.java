@@ -64,7 +64,12 @@ class LifecycleMutantsTest extends MutantSuite {
                             "case RECOPY -> refused(StatusCode.TOPIC_FORWARDED.of()); case FORWARD ->")),
             cutMutant(
                     "the cut keeps a commit that is not whole",
-                    edit("mirror/coordinator/cut/core/CutTracker", "&& isWhole(commit)", "")),
+                    edit("mirror/coordinator/cut/core/CutTracker", "&& isWhole(commit)", ""),
+                    // Its other pieces are kept when they arrive. Otherwise they would only stall the cut.
+                    edit(
+                            "mirror/coordinator/cut/core/CutTracker",
+                            "} return keeps;",
+                            "commit.pieces().clear(); } return keeps && commit.hasAllMarkers();")),
             cutMutant(
                     "the cut keeps a commit out of order",
                     edit("mirror/coordinator/cut/core/CutTracker", "&& isInOrder(commit)", "")),
@@ -80,11 +85,18 @@ class LifecycleMutantsTest extends MutantSuite {
     }
 
     private static Mutant mutant(String name, Invariant expected, Mutant.Edit... edits) {
-        return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.run(seed, outcome -> {}, new CutTally()), List.of(edits));
+        return new Mutant(
+                name,
+                Set.of(expected),
+                seed -> LifecycleSwarm.run(seed, outcome -> {}, new CutTally()),
+                List.of(edits));
     }
 
-    private static Mutant cutMutant(String name, Mutant.Edit edit) {
+    private static Mutant cutMutant(String name, Mutant.Edit... edits) {
         return new Mutant(
-                name, Set.of(Invariant.CONSISTENT_CUT), seed -> LifecycleSwarm.runBrief(seed, new CutTally()), List.of(edit));
+                name,
+                Set.of(Invariant.CONSISTENT_CUT),
+                seed -> LifecycleSwarm.runBrief(seed, new CutTally()),
+                List.of(edits));
     }
 }

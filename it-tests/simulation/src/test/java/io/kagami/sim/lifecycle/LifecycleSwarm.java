@@ -1,9 +1,7 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.sim.cut.Pipelines;
 import io.kagami.sim.cut.CutAudit;
-import java.util.random.RandomGenerator;
-import java.util.ArrayList;
+import io.kagami.sim.cut.Pipelines;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.mirror.Operator;
@@ -11,10 +9,12 @@ import io.kagami.sim.source.WriteFault;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.World;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -89,7 +89,6 @@ final class LifecycleSwarm {
             } else {
                 swarm.run();
             }
-            System.out.println("DEBUGT " + mix.nodes() + " " + simulated.scheduler().nowMs() + " " + ProcessHandle.current().info().totalCpuDuration().orElseThrow().toMillis()); // DEBUG
             tally.add(seed, swarm.cutFacts());
         });
     }
@@ -113,6 +112,7 @@ final class LifecycleSwarm {
         failOverSoon(disaster);
         if (random.nextInt(6) == 0) {
             world.source.startAll();
+            liftThrottle();
             commands.start(
                     random.nextBoolean()
                             ? new Order(Command.RESTORE, world.topics(), List.of(), Order.TIMEOUT_MS)

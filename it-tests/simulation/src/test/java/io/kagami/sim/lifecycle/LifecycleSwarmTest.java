@@ -1,10 +1,11 @@
 package io.kagami.sim.lifecycle;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import io.kagami.sim.cut.CutAudit.Fact;
-import java.util.List;
-import java.util.ArrayList;
+
 import io.kagami.sim.Seeds;
+import io.kagami.sim.cut.CutAudit.Fact;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class LifecycleSwarmTest {

@@ -1,22 +1,21 @@
 package io.kagami.sim.lifecycle;
 
-import java.util.ArrayList;
-import java.util.stream.Stream;
-import io.kagami.sim.source.Transactions;
-import io.kagami.sim.cut.Pipelines;
-import io.kagami.sim.cut.CutAudit;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.cut.CutAudit;
+import io.kagami.sim.cut.Pipelines;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.runtime.Hooks;
 import io.kagami.sim.runtime.Probe;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
+import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.World;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
@@ -24,6 +23,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
 

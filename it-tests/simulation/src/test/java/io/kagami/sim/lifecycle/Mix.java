@@ -1,7 +1,7 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.sim.cut.Pipelines;
 import io.kagami.sim.cut.PipelineMix;
+import io.kagami.sim.cut.Pipelines;
 import io.kagami.sim.fault.Corruption;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.runtime.Threshold;
@@ -91,7 +91,7 @@ record Mix(
 
     /** For a seed that spends its time before and during a failover of the whole mirror. */
     static Mix drawBrief(RandomGenerator random) {
-        int nodes = pick(random, List.of(1, 3));
+        int nodes = pick(random, List.of(1, 1, 3));
         List<Command> commands = new ArrayList<>(BRIEF);
         if (random.nextInt(3) == 0) {
             commands.addAll(Collections.nCopies(3, pick(random, BRIEF_AND_RARE)));

@@ -39,14 +39,15 @@ record Order(Command command, List<String> topics, List<String> options, long ti
 
     MirrorTopicsRequest request(String operationId) {
         return new MirrorTopicsRequest(
-                MirrorWorld.MIRROR,
-                topics,
-                List.of(),
-                Stream.concat(Stream.ofNullable(command.option), options.stream())
-                        .map(option -> option.equals(SMALL_GAP) ? ESTIMATED_GAP : option)
-                        .toList(),
-                operationId,
-                command.hasTimeout() ? timeoutMs : null,
-                null).withOffsetGap(options.contains(SMALL_GAP) ? 30L : null);
+                        MirrorWorld.MIRROR,
+                        topics,
+                        List.of(),
+                        Stream.concat(Stream.ofNullable(command.option), options.stream())
+                                .map(option -> option.equals(SMALL_GAP) ? ESTIMATED_GAP : option)
+                                .toList(),
+                        operationId,
+                        command.hasTimeout() ? timeoutMs : null,
+                        null)
+                .withOffsetGap(options.contains(SMALL_GAP) ? 30L : null);
     }
 }

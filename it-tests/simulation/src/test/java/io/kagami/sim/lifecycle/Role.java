@@ -39,7 +39,8 @@ enum Role {
     /** The pipelines run only on the source, so their topics are never pushed. */
     List<Command> exitsOfPipelines() {
         return switch (this) {
-            case MIRRORED -> List.of(Command.CONSISTENT, Command.CONSISTENT, Command.FAILOVER, Command.PAUSE, Command.RECOPY);
+            case MIRRORED ->
+                List.of(Command.CONSISTENT, Command.CONSISTENT, Command.FAILOVER, Command.PAUSE, Command.RECOPY);
             case PAUSED -> List.of(Command.RESUME, Command.RESUME, Command.CONSISTENT);
             default -> List.of(Command.START, Command.RESTORE);
         };

@@ -46,7 +46,8 @@ final class SourceAudit {
 
     void onOrder(Order order) {
         if (!order.isDryRun()) {
-            order.topics().stream().filter(ordered::containsKey).forEach(topic -> ordered.get(topic).add(order.command()));
+            order.topics().stream().filter(ordered::containsKey).forEach(topic -> ordered.get(topic)
+                    .add(order.command()));
             if (order.command() == Command.PUSH_OFF && order.options().contains("force")) {
                 abandoned.addAll(order.topics());
             }

@@ -1,16 +1,16 @@
 package io.kagami.sim.lifecycle;
 
-import org.apache.kafka.common.protocol.Errors;
-import io.kagami.sim.source.Transactions;
 import io.kagami.sim.source.Cleaner;
-import java.util.ArrayList;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
+import io.kagami.sim.source.Transactions;
 import io.kagami.sim.source.WriteFault;
+import java.util.ArrayList;
 import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 
 /** The faults of the source. */
 final class SourceFaults {

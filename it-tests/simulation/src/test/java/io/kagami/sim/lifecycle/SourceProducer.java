@@ -1,9 +1,9 @@
 package io.kagami.sim.lifecycle;
 
-import java.util.List;
-import io.kagami.sim.source.TransactionalId;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.TransactionalId;
+import java.util.List;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -32,7 +32,9 @@ final class SourceProducer {
                 ? ProducerIdRange.of(world.simulated.image().clusterId()).first()
                 : 0;
         this.id = range + FIRST_ID + (kind == Write.Kind.TRANSACTIONAL ? 1 : 0);
-        List<Integer> versions = world.mix.pipelines() == null ? List.of(1, 2) : world.mix.pipelines().versions();
+        List<Integer> versions = world.mix.pipelines() == null
+                ? List.of(1, 2)
+                : world.mix.pipelines().versions();
         this.transactional = world.transactions.register("direct", id, -1, Mix.pick(world.random, versions));
     }
 

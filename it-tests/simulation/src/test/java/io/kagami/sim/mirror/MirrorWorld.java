@@ -1,6 +1,5 @@
 package io.kagami.sim.mirror;
 
-import io.kagami.sim.source.Transactions;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.PartitionState;
@@ -10,6 +9,7 @@ import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.SourceLog.Batch;
+import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
 import io.kagami.sim.world.Violation;
@@ -156,7 +156,8 @@ public final class MirrorWorld {
         source.topics.forEach((name, there) -> {
             for (int partition = 0;
                     partition < there.partitions.size()
-                            && !List.of(Transactions.OFFSETS, Transactions.STATES).contains(name)
+                            && !List.of(Transactions.OFFSETS, Transactions.STATES)
+                                    .contains(name)
                             && !List.of(except).contains(name);
                     partition++) {
                 SourceLog log = there.partitions.get(partition);
