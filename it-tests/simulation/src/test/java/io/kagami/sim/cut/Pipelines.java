@@ -104,6 +104,8 @@ public final class Pipelines {
         TOPICS.forEach(this::create);
         TransactionalId feeder = register("feeder");
         repeat(feeder::initialize, () -> 2 * mix.pauseMsMax(), () -> feed(feeder));
+        TransactionalId notifier = register("notifier");
+        repeat(notifier::initialize, mix::pauseMsMax, () -> announce(notifier));
         repeat(() -> {}, mix::pauseMsMax, this::writePlain);
         repeat(() -> {}, mix::pauseMsMax, this::copy);
         startStage(ROUTER, INPUT);
@@ -238,6 +240,14 @@ public final class Pipelines {
             add(unit, INPUT, random.nextInt(TASKS), anyKey());
         }
         finish(feeder, unit);
+    }
+
+    /** These transactions depend on no input, so only their order in {@link #OUTPUT} ties them to the chain. */
+    private void announce(TransactionalId notifier) {
+        Unit unit = begin(notifier, null);
+        add(unit, OUTPUT, 0, anyKey());
+        add(unit, TICKS, 0, anyKey());
+        finish(notifier, unit);
     }
 
     private void copy() {

@@ -167,11 +167,6 @@ public final class SourceLog {
         return name.hashCode();
     }
 
-    @Override
-    public boolean equals(Object other) {
-        return this == other;
-    }
-
     public SourceLog copy() {
         SourceLog copy = new SourceLog(env, name, written);
         copy.become(this);
