@@ -154,7 +154,8 @@ final class RequestHandlers {
 
         MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
         storage.files().addKeyFile(credentials, cluster, config.metadataDir());
-        ConfigAdmission admission = new ConfigAdmission(credentials);
+        ConfigAdmission admission =
+                new ConfigAdmission(credentials, () -> cluster.image().brokers().hasFormat8());
         ShardContext shards =
                 new ShardContext(cluster, partitions, calls, node.clocks().wall());
         MetadataOptions metadataOptions = metadataOptions();

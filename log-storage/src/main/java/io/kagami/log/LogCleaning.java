@@ -49,6 +49,11 @@ final class LogCleaning {
         return Math.max(cleanedTo, replacedTo);
     }
 
+    /** Another log's compaction may have replaced records here with those below the offset. Writer only. */
+    void onReplacedElsewhere(long offset) {
+        replacedTo = Math.max(replacedTo, offset);
+    }
+
     /** The log ends here now. Writer only. */
     void lowerTo(long offset) {
         long lower = Math.min(cleanedTo, offset);

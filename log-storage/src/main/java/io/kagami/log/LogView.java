@@ -83,7 +83,7 @@ public interface LogView {
         return -1;
     }
 
-    /** As {@link #compactedTo}, but it includes a compaction that has replaced only some segments, until the log is reopened. */
+    /** As {@link #compactedTo}, but until the log is reopened, it includes an unfinished compaction, and that of a log from which a repair has copied. */
     default long replacedTo() {
         return compactedTo();
     }

@@ -142,7 +142,7 @@ final class RepairCommit {
             change(old, () -> {
                 log.damage().add(ranges);
                 if (removedEnd != SAME_COMPACTION) {
-                    log.onCompactedElsewhere(baseOffset, Math.min(removedEnd, endOffset));
+                    log.onCompactedElsewhere(baseOffset, endOffset, removedEnd);
                 }
                 old.forEach(Segment::detach);
                 staging.commit();

@@ -703,11 +703,14 @@ final class SegmentedLog implements PartitionLog {
         producers = ProducerRebuild.at(endOffset, snapshots, chain.list(), producers.maxProducerId());
     }
 
-    /** The batches from the offset on are about to come from a log that is compacted more or less than this one. */
-    void onCompactedElsewhere(long offset, long removedEnd) throws IOException {
+    /** The batches of the range are about to come from a log that is compacted more or less than this one. */
+    void onCompactedElsewhere(long offset, long toOffset, long otherRemovedEnd) throws IOException {
+        long removedEnd = Math.min(otherRemovedEnd, toOffset);
         removals.reserve(Math.max(removedEnd, removals.current().endOffset()));
         removals.onRemoved(removedEnd > offset ? removedEnd : 0);
+        long replacedTo = Math.max(cleaning.replacedTo(), Math.min(otherRemovedEnd, endOffset));
         cleaning.lowerTo(offset);
+        cleaning.onReplacedElsewhere(replacedTo);
         recovery.lowerCleanedOffset(offset);
     }
 

@@ -304,6 +304,28 @@ class LogRepairTest {
     }
 
     @Test
+    void aCopyFromALogWithUnknownRemovalsCountsAsCompactedUpToTheLogEnd() throws Exception {
+        RepairedLog source = replica(COMPACTED, 0);
+        RepairedLog damaged = replica(COMPACTED, 0);
+        compact(source, 2_000);
+        Files.delete(damaged.files(".*[.]log").get(0));
+        damaged.scrub();
+
+        damaged.repair((from, to) -> {
+            Donor.Chunk chunk = source.read(from, to);
+            return new Donor.Chunk(
+                    chunk.startOffset(),
+                    chunk.batches(),
+                    chunk.endOffset(),
+                    chunk.committedEnd(),
+                    new Removals(Long.MAX_VALUE, 0));
+        });
+
+        assertThat(offsets(damaged)).doesNotContain(0L);
+        assertThat(damaged.view().replacedTo()).isEqualTo(20);
+    }
+
+    @Test
     void aPowerFailureAtAnyPointOfARepairLosesNothing() throws Exception {
         RepairedLog intact = replica(PLAIN, 0);
         boolean interrupted = true;

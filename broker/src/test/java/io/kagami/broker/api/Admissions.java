@@ -12,10 +12,12 @@ public final class Admissions {
 
     /** With a broker's default policy, and the key file in the directory. */
     public static ConfigAdmission in(Path directory) {
-        return new ConfigAdmission(new MirrorCredentials(
-                new SecurityPolicy.AllowList(
-                        List.of(), directory.resolve("mirror-secrets.key"), List.of(), List.of(), List.of()),
-                List.of(),
-                MirrorCredentials.Membership.SINGLE_NODE));
+        return new ConfigAdmission(
+                new MirrorCredentials(
+                        new SecurityPolicy.AllowList(
+                                List.of(), directory.resolve("mirror-secrets.key"), List.of(), List.of(), List.of()),
+                        List.of(),
+                        MirrorCredentials.Membership.SINGLE_NODE),
+                () -> true);
     }
 }

@@ -21,7 +21,6 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.StatusCode;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -43,7 +42,7 @@ final class CutLogs {
     private static final long BYTES_PER_SCAN = 512L << 20;
 
     /** A partition as it was on the loop. */
-    private record Job(Scan scan, LeaderLog log, boolean compacted, long sourceStart, LogScan unavailable) {}
+    private record Job(Scan scan, LeaderLog log, long sourceStart, LogScan unavailable) {}
 
     private final LeaderContext mirror;
     private final PartitionRegistry partitions;
@@ -58,19 +57,15 @@ final class CutLogs {
     }
 
     CompletionStage<Map<MirrorPartition, LogScan>> scan(List<Scan> scans) {
-        Map<String, Boolean> compacted = new HashMap<>();
+
         List<Job> jobs = scans.stream()
-                .flatMap(scan -> partitions
-                        .find(scan.partition())
-                        .map(part -> job(
-                                part, scan, compacted.computeIfAbsent(part.id().topic(), mirror::compacted)))
-                        .stream())
+                .flatMap(scan -> partitions.find(scan.partition()).map(part -> job(part, scan)).stream())
                 .toList();
         return CompletableFuture.supplyAsync(() -> run(jobs), mirror.pushes().readers());
     }
 
     /** A log that no fetcher has may be about to be truncated, although its truncations already say so. */
-    private Job job(PartitionLifecycle part, Scan scan, boolean compacted) {
+    private Job job(PartitionLifecycle part, Scan scan) {
         PartitionState state = part.state();
         boolean paused = part.phase() == Phase.PAUSED;
         boolean settled = paused
@@ -80,7 +75,6 @@ final class CutLogs {
         return new Job(
                 scan,
                 settled ? mirror.local().log(part.id()).orElse(null) : null,
-                compacted,
                 part.fetch().sourceStart(),
                 LogScan.unavailable(resting, truncations(part.id())));
     }
@@ -113,10 +107,12 @@ final class CutLogs {
         LogView view = job.log().view();
         long highWatermark = job.log().highWatermark();
         long piecesFrom = job.scan().piecesFromOffset();
-        boolean first = job.scan().fromOffset() < 0;
+
         boolean skipped = Math.max(piecesFrom, job.scan().fromOffset()) < view.startOffset();
-        long from = first || !job.compacted()
-                ? Math.max(job.scan().fromOffset(), Math.min(piecesFrom, highWatermark))
+        // Whatever the local cleanup.policy says, the source may have compacted the batches that were copied since the
+        // first scan.
+        long from = job.scan().fromOffset() < 0
+                ? Math.min(piecesFrom, highWatermark)
                 : job.scan().fromOffset();
         from = Math.max(from, view.startOffset());
         PieceScan pieces = new PieceScan(from, piecesFrom, piecesMax);

@@ -7,9 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.Permit;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.Transactions;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 
 /** Faults that must not hold up the cut, or a failover to it, for ever. */
@@ -70,5 +72,47 @@ class CutStallsTest {
             ok(world.operator.stop("all", Permit.CONSISTENT));
             assertThat(world.operator.receipts()).hasSize(2).allMatch(receipt -> receipt.cut() != null);
         });
+    }
+
+    @Test
+    void compactionWaitsForTheFirstCutButNotForEver() {
+        Map<String, String> settings =
+                Map.of("log.cleaner.backoff.ms", "1000", "log.retention.check.interval.ms", "1000");
+        simulate(1, 1, settings, world -> {
+            new Target(world.source);
+            world.source.create("state", 1);
+            world.source.configs.put(
+                    "state",
+                    new HashMap<>(Map.of(
+                            "cleanup.policy", "compact", "min.cleanable.dirty.ratio", "0.01", "segment.ms", "1500")));
+            world.source.create("hanging", 1);
+            world.source.log("hanging", 0).appendTransactional(8_000);
+            new Transactions(world.source).register("bank", 7_000, 0, 2).initialize();
+            world.configs.put("failover.consistent", "true");
+            world.configs.put("failover.consistent.stall.ms", "30000");
+            world.configs.put("topics.include", "state,hanging");
+            world.startMirror();
+            world.run(3_000);
+
+            overwrite(world, 20);
+            assertThat(world.operator.describe().health().cut().isProven()).isFalse();
+            assertThat(records(world)).isEqualTo(20);
+
+            overwrite(world, 30);
+            assertThat(records(world)).isLessThan(30);
+        });
+    }
+
+    private static void overwrite(MirrorWorld world, int seconds) {
+        for (int second = 0; second < seconds; second++) {
+            world.source.log("state", 0).put(new SimpleRecord(world.source.env.wallMs(), new byte[1], new byte[1]));
+            world.run(1_000);
+        }
+    }
+
+    private static int records(MirrorWorld world) {
+        return world.log("state", 0).reread().batches().values().stream()
+                .mapToInt(batch -> batch.header().countOrNull())
+                .sum();
     }
 }

@@ -24,6 +24,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.protocol.Errors;
@@ -34,6 +35,9 @@ public final class ConfigAdmission {
 
     /** No further problem is added to a message of this length. */
     private static final int MESSAGE_CHARACTERS = 6_000;
+
+    /** A node of an earlier release would take them for errors, and stop the mirror. */
+    private static final List<MirrorKey> FORMAT_8_KEYS = List.of(MirrorKey.FAILOVER_CONSISTENT, MirrorKey.CUT_STALL);
 
     private static final Executor BLOCKING = Tasks.blocking("mirror-config");
 
@@ -46,10 +50,13 @@ public final class ConfigAdmission {
     public record Admitted(Map<String, String> changes, MirrorConfig config, List<String> warnings) {}
 
     private final MirrorCredentials credentials;
+    private final BooleanSupplier upgraded;
     private final ConnectionChanges connectionChanges;
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
-    public ConfigAdmission(MirrorCredentials credentials) {
+    /** @param upgraded whether all nodes have format version 8 */
+    public ConfigAdmission(MirrorCredentials credentials, BooleanSupplier upgraded) {
+        this.upgraded = upgraded;
         this.credentials = credentials;
         this.connectionChanges = new ConnectionChanges(credentials);
     }
@@ -89,6 +96,11 @@ public final class ConfigAdmission {
         changes.putAll(keys.accepted());
         keys.accepted()
                 .forEach((key, value) -> valueErrors(key, value).forEach(error -> problems.add(key + " " + error)));
+
+        FORMAT_8_KEYS.stream()
+                .map(MirrorKey::key)
+                .filter(key -> values.containsKey(key) && !upgraded.getAsBoolean())
+                .forEach(key -> problems.add(key + " needs the same release on every node; finish the upgrade first"));
 
         Map<String, String> unchanged = new HashMap<>(stored);
         unchanged.keySet().removeAll(changes.keySet());

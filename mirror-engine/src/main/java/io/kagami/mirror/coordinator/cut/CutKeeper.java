@@ -65,7 +65,7 @@ final class CutKeeper {
     private CutSession session;
     /** Whether the stored cut is the session's previous one, so that its changes suffice. */
     private boolean continued;
-    /** Whether the stored cut must be deleted. */
+    /** Whether the stored cut must be deleted, and the session ended. */
     private boolean invalid;
     /** By topic and partition, how far the log start offsets may follow the source's. */
     private Map<String, List<Long>> sourceStarts = Map.of();
@@ -196,7 +196,9 @@ final class CutKeeper {
                                     halted = null;
                                 }
                             });
-                });
+                })
+                // The floor is read after this, so it lies above all that has been compacted.
+                .thenCompose(started -> Stages.<Void>of(done -> sendHolds(false, () -> done.complete(null))));
     }
 
     private CompletableFuture<?> advance(CutSession current) {
@@ -299,20 +301,23 @@ final class CutKeeper {
         }
         stalledMs += source.isReachable() && !inUse.getAsBoolean() ? nowMs - previousMs : 0;
         boolean expired = stalledMs >= mirror.config().cutStallMs();
-        if (expired && !stored.isEmpty()) {
-            invalid = true;
-        }
+        invalid |= expired;
         if (stored.isLoaded()) {
             boolean releases = expired && stored.isEmpty();
-            Map<Uuid, List<CutHold>> holds = releases ? Map.of() : holds();
+
             stalledMs = releases ? 0 : stalledMs;
-            leaders.broadcast(peer -> peer.hold(holds), () -> {});
+            sendHolds(releases, () -> {});
         }
         mirror.executor().after(ROUNDS_PER_HOLD * roundMs(), () -> hold(nowMs));
     }
 
-    /** Before the first cut, only the log start offsets are held, so that no deletion overtakes the scans. */
-    private Map<Uuid, List<CutHold>> holds() {
+    private void sendHolds(boolean releasesStarts, Runnable then) {
+        Map<Uuid, List<CutHold>> holds = holds(releasesStarts);
+        leaders.broadcast(peer -> peer.hold(holds), then);
+    }
+
+    /** Before the first cut, no deletion may overtake the scans, and compaction stays where the session began. */
+    private Map<Uuid, List<CutHold>> holds(boolean releasesStarts) {
         Map<Uuid, List<CutHold>> holds = new HashMap<>();
         for (CutScope.Topic topic :
                 session == null ? List.<CutScope.Topic>of() : session.scope().topics()) {
@@ -320,7 +325,9 @@ final class CutKeeper {
                     topic.topicId(),
                     topic.all().stream()
                             .map(at -> new CutHold(
-                                    Long.MAX_VALUE, Long.MAX_VALUE, sourceStart(topic.name(), at.partition())))
+                                    session.startOffset(at),
+                                    Long.MAX_VALUE,
+                                    releasesStarts ? Long.MAX_VALUE : sourceStart(topic.name(), at.partition())))
                             .toList());
         }
         stored.topics()

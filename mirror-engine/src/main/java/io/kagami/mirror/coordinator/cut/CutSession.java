@@ -103,6 +103,11 @@ final class CutSession {
         return scope;
     }
 
+    /** No cut of this session is below this offset. */
+    long startOffset(At log) {
+        return piecesFrom.get(log);
+    }
+
     CutTracker tracker() {
         return tracker;
     }

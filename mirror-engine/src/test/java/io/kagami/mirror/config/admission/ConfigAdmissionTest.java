@@ -23,6 +23,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -58,7 +59,7 @@ class ConfigAdmissionTest {
                         List.of(allowed), keyFile, List.of("http://127.0.0.1:1/token"), List.of(KERBEROS), List.of()),
                 List.of(),
                 () -> clusterNodeId);
-        admission = new ConfigAdmission(credentials);
+        admission = new ConfigAdmission(credentials, () -> true);
         stored = admission
                 .admit(
                         "m",
@@ -98,6 +99,21 @@ class ConfigAdmissionTest {
         assertThatThrownBy(() -> credentials.decrypt("other", stored)).hasMessageContaining("does not have the key");
         assertThatThrownBy(() -> alter(Map.of("bootstrap.servers", "127.0.0.1:2", JAAS, stored.get(JAAS))))
                 .hasMessageContaining("malformed");
+    }
+
+    @Test
+    void theKeysOfTheCutAreRefusedUntilAllNodesAreUpgraded() {
+        ConfigAdmission mixed = new ConfigAdmission(credentials, () -> false);
+        for (Map<String, String> change :
+                List.of(Map.of("failover.consistent", "false"), Map.of("failover.consistent.stall.ms", "60000"))) {
+            assertThat(admission.admit("m", stored, change, false).changes()).isEqualTo(change);
+            assertThatThrownBy(() -> mixed.admit("m", stored, change, false))
+                    .isInstanceOfSatisfying(Refused.class, refused -> assertThat(refused.errorCode())
+                            .isEqualTo(Errors.INVALID_CONFIG.code()));
+        }
+        assertThat(mixed.admit("m", stored, Map.of("throttle.rate", "100000"), false)
+                        .changes())
+                .hasSize(1);
     }
 
     @Test
