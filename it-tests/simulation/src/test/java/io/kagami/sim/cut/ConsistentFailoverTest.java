@@ -307,6 +307,21 @@ class ConsistentFailoverTest {
         });
     }
 
+    /** The groups are then requested for no partition at all. */
+    @Test
+    void itIsRefusedAfterTheSourceHasLostAllTopics() {
+        simulate(() -> {
+            startWithCut();
+            pipelines.hold();
+            topics().forEach(world.source.topics::remove);
+            world.crash(false);
+            world.run(10_000);
+            TargetWorld.refusal(world.operator.stop(ALL, Permit.CONSISTENT, Permit.FORCE));
+            Operator.ok(world.operator.stop(ALL, Permit.FORCE));
+            assertThat(world.operator.receipts()).isNotEmpty().allMatch(receipt -> receipt.cut() == null);
+        });
+    }
+
     @Test
     void itIsRefusedWhileATopicIsForwarded() {
         simulate(() -> {
