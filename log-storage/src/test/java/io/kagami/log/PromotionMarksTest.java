@@ -104,6 +104,27 @@ class PromotionMarksTest {
     }
 
     @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void chosenTransactionsAreCommittedOnceAndTheOthersAborted(boolean clean) throws IOException {
+        long end = log.view().endOffset();
+        log.commitOpen(EPOCH, open -> open.producerId() >= 11);
+        log.force();
+        reopen(clean);
+        log.commitOpen(EPOCH, open -> open.producerId() >= 11);
+        log.abortOpen(EPOCH);
+
+        assertThat(marksFrom(end))
+                .containsExactly(
+                        new Mark(end, 12, 1, EPOCH, new ControlRecord(ControlRecord.COMMIT, 0)),
+                        new Mark(end + 1, 11, 3, EPOCH, new ControlRecord(ControlRecord.COMMIT, 5)),
+                        new Mark(end + 2, 10, 0, EPOCH, new ControlRecord(ControlRecord.ABORT, 0)));
+        assertThat(log.view().abortedIn(0, end))
+                .extracting(AbortedTxn::producerId)
+                .containsExactly(10L);
+        assertThat(log.view().lastStableOffset()).isEqualTo(end + 3);
+    }
+
+    @ParameterizedTest
     @ValueSource(longs = {2, 1_000, Integer.MAX_VALUE, 1L << 31, (1L << 31) + 1, 100_000_000_000L})
     void aGapIsSkippedOnceAndSurvivesRestartsAndIsTruncated(long offsets) throws IOException {
         long mirroredEnd = log.view().endOffset();

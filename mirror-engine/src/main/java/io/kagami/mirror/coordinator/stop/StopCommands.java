@@ -163,8 +163,10 @@ public final class StopCommands {
                 record(stop, topics);
             } else {
                 mirror.whenDone(
-                        syncs.covered()
-                                .choose(admitted, stop.keepsLatestOffsets(), receipts::syncAgeMs)
+                        receipts.cuts()
+                                .onForced(forced && !stop.isConsistent() ? stop.alreadyStopped() : List.of())
+                                .thenCompose(abandoned -> syncs.covered()
+                                        .choose(admitted, stop.keepsLatestOffsets(), receipts::syncAgeMs))
                                 .thenCompose(chosen -> recordWithGap(stop, admitted)),
                         recorded -> {},
                         stop.operation()::fail);
