@@ -106,7 +106,7 @@ public final class ConsistentCuts {
             return new CutStatus(-1, false, List.of(refusal.get()));
         }
         Optional<Notice> obstacle =
-                keeper.obstacle().filter(any -> stored.ageMs() > CURRENT_MS && source.isReachable());
+                stored.ageMs() > CURRENT_MS && source.isReachable() ? keeper.obstacle() : Optional.empty();
         return new CutStatus(
                 stored.ageMs(),
                 stored.header().orElseThrow().counted(),

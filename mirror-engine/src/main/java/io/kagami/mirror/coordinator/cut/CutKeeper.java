@@ -38,7 +38,9 @@ import org.slf4j.LoggerFactory;
 final class CutKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(CutKeeper.class);
     private static final long ROUND_MS = 500;
-    /** A round of a larger mirror takes a millisecond for this many partitions. */
+    /** A round visits every partition, so it takes a millisecond for each, up to this time. */
+    private static final long LONG_ROUND_MS = 1_000;
+    /** A round of a still larger mirror takes a millisecond for this many partitions. */
     private static final int PARTITIONS_PER_MS = 4;
 
     private static final int ROUNDS_PER_HOLD = 4;
@@ -114,7 +116,7 @@ final class CutKeeper {
     }
 
     private long roundMs() {
-        return Math.max(ROUND_MS, partitions / PARTITIONS_PER_MS);
+        return Math.max(Math.max(ROUND_MS, Math.min(partitions, LONG_ROUND_MS)), partitions / PARTITIONS_PER_MS);
     }
 
     private void round() {
@@ -229,8 +231,8 @@ final class CutKeeper {
     }
 
     private void onTruncations(MirrorPartition id, Cuts truncations) {
-        invalid |=
-                stored.partition(id).filter(cut -> !cut.survives(truncations)).isPresent();
+        invalid |= !truncations.all().isEmpty()
+                && stored.partition(id).filter(cut -> !cut.survives(truncations)).isPresent();
     }
 
     private CompletableFuture<Void> store(CutSession current) {

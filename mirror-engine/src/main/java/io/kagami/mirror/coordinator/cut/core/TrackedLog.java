@@ -152,8 +152,8 @@ final class TrackedLog {
                 startOffset,
                 stable(),
                 end(),
-                List.copyOf(committed.values()),
-                undecided.headMap(end()).values().stream()
+                committed.isEmpty() ? List.of() : List.copyOf(committed.values()),
+                undecided.isEmpty() ? List.of() : undecided.headMap(end()).values().stream()
                         .map(TrackedPiece::producerId)
                         .toList(),
                 earlier.isEmpty() ? null : earlier.get(earlier.size() - 1));
