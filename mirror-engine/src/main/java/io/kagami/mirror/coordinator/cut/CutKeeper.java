@@ -232,7 +232,9 @@ final class CutKeeper {
 
     private void onTruncations(MirrorPartition id, Cuts truncations) {
         invalid |= !truncations.all().isEmpty()
-                && stored.partition(id).filter(cut -> !cut.survives(truncations)).isPresent();
+                && stored.partition(id)
+                        .filter(cut -> !cut.survives(truncations))
+                        .isPresent();
     }
 
     private CompletableFuture<Void> store(CutSession current) {

@@ -72,7 +72,9 @@ public final class PieceScan implements HeaderReader {
 
     /** Each producer's pieces are in offset order. */
     public List<Piece> pieces() {
-        return open.isEmpty() ? List.copyOf(ended) : Stream.concat(ended.stream(), open.values().stream()).toList();
+        return open.isEmpty()
+                ? List.copyOf(ended)
+                : Stream.concat(ended.stream(), open.values().stream()).toList();
     }
 
     public long endOffset() {

@@ -153,9 +153,11 @@ final class TrackedLog {
                 stable(),
                 end(),
                 committed.isEmpty() ? List.of() : List.copyOf(committed.values()),
-                undecided.isEmpty() ? List.of() : undecided.headMap(end()).values().stream()
-                        .map(TrackedPiece::producerId)
-                        .toList(),
+                undecided.isEmpty()
+                        ? List.of()
+                        : undecided.headMap(end()).values().stream()
+                                .map(TrackedPiece::producerId)
+                                .toList(),
                 earlier.isEmpty() ? null : earlier.get(earlier.size() - 1));
     }
 
