@@ -71,6 +71,7 @@ final class CutRow implements Row {
             measureCpu(plain, cutting, load, figures);
             plain.stop();
             measureAge(operator, figures);
+            Progress.say(NAME + " before the pause: " + Report.brief(figures));
             measureHeap(cutting, operator, load, figures);
         } finally {
             Directories.remove(lab.dir("cut-source"));

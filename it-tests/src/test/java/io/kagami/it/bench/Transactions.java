@@ -29,10 +29,10 @@ final class Transactions implements AutoCloseable {
     private static final String OUTPUT = "cut-output";
     private static final int OUTPUT_PARTITIONS = 999;
     private static final int PRODUCERS = 100;
-    private static final int NARROW = 5;
-    private static final int WIDE = 100;
-    private static final Duration PERIOD = Duration.ofSeconds(1);
     private static final Duration INPUT_PERIOD = Duration.ofMillis(100);
+
+    /** Each producer writes one value to this many partitions in each period. */
+    private record Pace(int partitions, Duration period, byte[] value) {}
 
     private final String bootstrap;
     private final byte[] value;
@@ -40,13 +40,14 @@ final class Transactions implements AutoCloseable {
     private final AtomicLong inputEnd = new AtomicLong();
     private final AtomicLong commits = new AtomicLong();
     private final AtomicReference<Throwable> failure = new AtomicReference<>();
-    private volatile int width = NARROW;
+    private volatile Pace pace;
     private volatile boolean closed;
 
     /** Creates the topics. */
     Transactions(String bootstrap, int recordBytes) throws InterruptedException {
         this.bootstrap = bootstrap;
         value = Payloads.values(recordBytes).get(0);
+        pace = new Pace(5, Duration.ofSeconds(1), value);
         Payloads.create(
                 bootstrap,
                 List.of(new NewTopic(INPUT, 1, (short) 1), new NewTopic(OUTPUT, OUTPUT_PARTITIONS, (short) 1)));
@@ -92,14 +93,15 @@ final class Transactions implements AutoCloseable {
                         "enable.metrics.push",
                         false))) {
             producer.initTransactions();
-            long phase = PERIOD.toNanos() * id / PRODUCERS;
             while (!closed) {
-                LockSupport.parkNanos(Math.floorMod(phase - System.nanoTime(), PERIOD.toNanos()));
+                Pace now = pace;
+                long period = now.period().toNanos();
+                LockSupport.parkNanos(Math.floorMod(period * id / PRODUCERS - System.nanoTime(), period));
                 producer.beginTransaction();
                 random.ints(0, OUTPUT_PARTITIONS)
                         .distinct()
-                        .limit(width)
-                        .forEach(partition -> producer.send(new ProducerRecord<>(OUTPUT, partition, null, value)));
+                        .limit(now.partitions())
+                        .forEach(partition -> producer.send(new ProducerRecord<>(OUTPUT, partition, null, now.value())));
                 producer.sendOffsetsToTransaction(
                         Map.of(new TopicPartition(INPUT, 0), new OffsetAndMetadata(inputEnd.get())), group);
                 producer.commitTransaction();
@@ -117,9 +119,9 @@ final class Transactions implements AutoCloseable {
         }
     }
 
-    /** From now on, a transaction writes to 100 partitions. */
+    /** From now on, the transactions are fewer, and each has a tiny record in 500 partitions. */
     void widen() {
-        width = WIDE;
+        pace = new Pace(500, Duration.ofSeconds(8), new byte[1]);
     }
 
     long commits() {
