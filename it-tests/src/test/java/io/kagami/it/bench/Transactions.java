@@ -2,6 +2,7 @@ package io.kagami.it.bench;
 
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -32,7 +33,7 @@ final class Transactions implements AutoCloseable {
     private static final Duration INPUT_PERIOD = Duration.ofMillis(100);
 
     /** Each producer writes one value to this many partitions in each period. */
-    private record Pace(int partitions, Duration period, byte[] value) {}
+    private record Pace(int partitions, Duration period, int valueBytes) {}
 
     private final String bootstrap;
     private final byte[] value;
@@ -47,7 +48,7 @@ final class Transactions implements AutoCloseable {
     Transactions(String bootstrap, int recordBytes) throws InterruptedException {
         this.bootstrap = bootstrap;
         value = Payloads.values(recordBytes).get(0);
-        pace = new Pace(5, Duration.ofSeconds(1), value);
+        pace = new Pace(5, Duration.ofSeconds(1), value.length);
         Payloads.create(
                 bootstrap,
                 List.of(new NewTopic(INPUT, 1, (short) 1), new NewTopic(OUTPUT, OUTPUT_PARTITIONS, (short) 1)));
@@ -97,11 +98,13 @@ final class Transactions implements AutoCloseable {
                 Pace now = pace;
                 long period = now.period().toNanos();
                 LockSupport.parkNanos(Math.floorMod(period * id / PRODUCERS - System.nanoTime(), period));
+                byte[] sent = Arrays.copyOf(value, now.valueBytes());
                 producer.beginTransaction();
                 random.ints(0, OUTPUT_PARTITIONS)
                         .distinct()
                         .limit(now.partitions())
-                        .forEach(partition -> producer.send(new ProducerRecord<>(OUTPUT, partition, null, now.value())));
+                        .forEach(
+                                partition -> producer.send(new ProducerRecord<>(OUTPUT, partition, null, sent)));
                 producer.sendOffsetsToTransaction(
                         Map.of(new TopicPartition(INPUT, 0), new OffsetAndMetadata(inputEnd.get())), group);
                 producer.commitTransaction();
@@ -121,7 +124,7 @@ final class Transactions implements AutoCloseable {
 
     /** From now on, the transactions are fewer, and each has a tiny record in 500 partitions. */
     void widen() {
-        pace = new Pace(500, Duration.ofSeconds(8), new byte[1]);
+        pace = new Pace(500, Duration.ofSeconds(8), 1);
     }
 
     long commits() {
