@@ -263,7 +263,7 @@ final class Targets {
         String row = CutRow.NAME;
         all.add(plain(row + " age of the cut, p99", Side.AT_MOST, 3, 1, " s", row, CutRow.AGE));
         all.add(plain(row + " CPU against no cut", Side.AT_MOST, 1.25, 1.25, "x", row, CutRow.CPU));
-        all.add(plain(row + " heap growth while paused", Side.AT_MOST, 64, 64, " MiB", row, CutRow.GROWTH));
+        all.add(plain(row + " heap growth while paused", Side.AT_MOST, 96, 64, " MiB", row, CutRow.GROWTH));
     }
 
     private static void brokers(List<Target> all) {

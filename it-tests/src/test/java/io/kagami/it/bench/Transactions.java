@@ -103,8 +103,7 @@ final class Transactions implements AutoCloseable {
                 random.ints(0, OUTPUT_PARTITIONS)
                         .distinct()
                         .limit(now.partitions())
-                        .forEach(
-                                partition -> producer.send(new ProducerRecord<>(OUTPUT, partition, null, sent)));
+                        .forEach(partition -> producer.send(new ProducerRecord<>(OUTPUT, partition, null, sent)));
                 producer.sendOffsetsToTransaction(
                         Map.of(new TopicPartition(INPUT, 0), new OffsetAndMetadata(inputEnd.get())), group);
                 producer.commitTransaction();

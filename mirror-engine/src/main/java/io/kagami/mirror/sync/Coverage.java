@@ -32,6 +32,11 @@ import org.apache.kafka.common.Uuid;
  */
 final class Coverage {
     private static final long POLL_MS = 2_000;
+    /** A round visits every partition, so a large mirror combines the frequent syncs that commits trigger. */
+    private static final long PAUSE_MS_PER_PARTITION = 5;
+
+    private static final long PAUSE_MIN_MS = 1_000;
+    private static final long PAUSE_MAX_MS = 10_000;
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -154,10 +159,17 @@ final class Coverage {
             store.addRound(batch.offsets, readAtMs, batch.syncedAtMs);
         }
         store.rounds().onEnds(ends, progress);
-        observe(progress).thenRun(() -> {
+        long pauseMs = PAUSE_MS_PER_PARTITION
+                * ends.values().stream().mapToLong(List::size).sum();
+        Runnable resume = () -> {
             busy = false;
             next();
-        });
+        };
+        observe(progress)
+                .thenRun(
+                        batch.anyComplete || pauseMs < PAUSE_MIN_MS
+                                ? resume
+                                : () -> mirror.executor().after(Math.min(pauseMs, PAUSE_MAX_MS), resume));
     }
 
     private CompletableFuture<Void> observe(Map<Uuid, List<Progress>> progress) {
