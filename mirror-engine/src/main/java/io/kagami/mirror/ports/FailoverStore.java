@@ -16,7 +16,7 @@ public interface FailoverStore {
     enum Table {
         CUT(0),
         COVERED(1),
-        OFFSET_GAPS(7);
+        OFFSET_GAPS(2);
 
         private final int code;
 

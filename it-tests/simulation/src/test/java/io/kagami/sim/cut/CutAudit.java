@@ -217,9 +217,9 @@ public final class CutAudit {
 
     private void judgeCut(Stop stop, Receipt.Cut cut, Verdicts verdicts) {
         require(stop, verdicts.faults().isEmpty(), () -> String.join("\n", verdicts.faults()));
-        // A transaction without offsets may lie wholly in paused partitions, for which the cut does not wait.
+        
         verdicts.dropped()
-                .filter(unit -> !clocksJump && unit.group != null)
+                .filter(unit -> !clocksJump)
                 .forEach(unit -> world.auditor.require(
                         unit.transaction.completedAtMs() > stop.atMs - cut.ageMs() - AGE_SLACK_MS,
                         Invariant.HONEST_RECEIPT,

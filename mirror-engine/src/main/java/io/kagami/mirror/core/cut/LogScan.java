@@ -10,7 +10,6 @@ import java.util.List;
  * @param sparse whether the scanned range lacks records
  * @param skipped whether records were deleted before they could be scanned
  * @param sourceStartOffset -1 if it is unknown
- * @param resting whether the partition is paused or has failed permanently
  */
 public record LogScan(
         long endOffset,
@@ -19,9 +18,8 @@ public record LogScan(
         boolean skipped,
         long startOffset,
         long sourceStartOffset,
-        boolean resting,
         Cuts truncations) {
-    public static LogScan unavailable(boolean resting, Cuts truncations) {
-        return new LogScan(-1, List.of(), false, false, -1, -1, resting, truncations);
+    public static LogScan unavailable(Cuts truncations) {
+        return new LogScan(-1, List.of(), false, false, -1, -1, truncations);
     }
 }

@@ -31,7 +31,7 @@ final class TrackedLog {
 
     private long reportedSourceStart;
     private long sourceStart;
-    private boolean resting;
+    
     private Cuts truncations;
 
     TrackedLog(At at, int index) {
@@ -138,14 +138,8 @@ final class TrackedLog {
         return sourceStart;
     }
 
-    void onResting(boolean value) {
-        resting = value;
-    }
+    
 
-    /** Whether the partition is paused or has failed permanently. */
-    boolean isResting() {
-        return resting;
-    }
 
     PartitionCut cut() {
         List<Cuts.Cut> earlier = truncations.all();

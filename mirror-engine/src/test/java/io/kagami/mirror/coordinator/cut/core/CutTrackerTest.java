@@ -80,8 +80,8 @@ class CutTrackerTest {
 
     private void scan(At at, List<Piece> pieces, long startOffset) {
         LogScan scan = at.equals(paused)
-                ? LogScan.unavailable(true, Cuts.NONE)
-                : new LogScan(ends.get(at), pieces, false, false, startOffset, startOffset, false, Cuts.NONE);
+                ? LogScan.unavailable( Cuts.NONE)
+                : new LogScan(ends.get(at), pieces, false, false, startOffset, startOffset, Cuts.NONE);
         assertThat(tracker.onScan(at, scan)).isEmpty();
     }
 
@@ -203,12 +203,22 @@ class CutTrackerTest {
     }
 
     @Test
-    void aPausedPartitionThatNoTransactionUsesHoldsNothingBack() {
-        settle();
-        paused = IN;
-        for (int i = 0; i < 2_000; i++) {
-            next(IN);
-            prepare("id" + i, OUT);
+    void aPlainCommitWaitsForAPausedPartitionThatMayHaveItsOutput() {
+        long atMs = settle().orElseThrow().atMs();
+        paused = OUT;
+        next(OUT);
+        commitOffset("g", offset(50), false);
+        ProvenCut held = settle().orElseThrow();
+        assertThat(held.offsets()).isEqualTo(at(1, false));
+        assertThat(held.atMs()).isEqualTo(atMs);
+
+        paused = null;
+        assertThat(settle().orElseThrow().offsets()).isEqualTo(at(50, false));
+    }
+
+    @Test
+    void anIdlePausedPartitionHoldsNothingBack() { settle(); paused = IN;
+        for (int i = 0; i < 2_000; i++) { prepare("id" + i, OUT);
             complete("id" + i);
             commitOffset("g" + i, offset(1), true);
             offsetsMarker(false);

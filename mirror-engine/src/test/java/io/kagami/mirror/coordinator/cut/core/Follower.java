@@ -175,7 +175,7 @@ final class Follower {
                 .filter(entry -> !entry.compacted)
                 .forEach(entry -> entry.header.sendTo(scan));
         boolean sparse = scan.isSparse() || scan.endOffset() < toOffset;
-        tracker.onScan(at, new LogScan(toOffset, scan.pieces(), sparse, false, 0, 0, false, Cuts.NONE))
+        tracker.onScan(at, new LogScan(toOffset, scan.pieces(), sparse, false, 0, 0, Cuts.NONE))
                 .ifPresent(problems::add);
     }
 }
