@@ -71,12 +71,12 @@ final class CutLogs {
         boolean settled = paused
                 ? state.origin() == Origin.FETCH
                 : part.phase() == Phase.MIRRORING && part.fetch().isAssigned();
-        
+
         return new Job(
                 scan,
                 settled ? mirror.local().log(part.id()).orElse(null) : null,
                 part.fetch().sourceStart(),
-                LogScan.unavailable( truncations(part.id())));
+                LogScan.unavailable(truncations(part.id())));
     }
 
     private static Map<MirrorPartition, LogScan> run(List<Job> jobs) {
@@ -124,7 +124,6 @@ final class CutLogs {
                 skipped,
                 view.startOffset(),
                 job.sourceStart(),
-                
                 job.unavailable().truncations());
     }
 

@@ -269,7 +269,8 @@ public final class SourceGroups {
                         1,
                         Math.min(
                                 GROUPS_PER_REQUEST,
-                                NAMED_ROWS_PER_REQUEST / Math.max(1, query.partitions().size())))
+                                NAMED_ROWS_PER_REQUEST
+                                        / Math.max(1, query.partitions().size())))
                 : GROUPS_PER_REQUEST;
     }
 

@@ -217,7 +217,7 @@ public final class CutAudit {
 
     private void judgeCut(Stop stop, Receipt.Cut cut, Verdicts verdicts) {
         require(stop, verdicts.faults().isEmpty(), () -> String.join("\n", verdicts.faults()));
-        
+
         verdicts.dropped()
                 .filter(unit -> !clocksJump)
                 .forEach(unit -> world.auditor.require(

@@ -127,7 +127,7 @@ public final class CutTracker {
     /** Returns why this tracker cannot continue, if it cannot. */
     public Optional<Notice> onScan(At at, LogScan scan) {
         TrackedLog log = logs.get(at);
-        
+
         if (!log.onTruncations(scan.truncations())) {
             return Optional.of(StatusCode.CUT_LOG_TRUNCATED.of(log));
         }
@@ -267,7 +267,7 @@ public final class CutTracker {
                 commits.next().stream().findFirst().map(Commit::number).orElse(Long.MAX_VALUE);
         for (Barrier barrier : known) {
             if (barrier.commits() > firstWaiting
-                    || !logs.values().stream().allMatch(log ->  log.end() >= barrier.end(log))) {
+                    || !logs.values().stream().allMatch(log -> log.end() >= barrier.end(log))) {
                 break;
             }
             barrier.admit(offsets::apply);
@@ -361,7 +361,6 @@ public final class CutTracker {
                         CutObstacle.of(
                                 StatusCode.CUT_WAITS_FOR_TRANSACTIONS,
                                 logs.values().stream().filter(log -> next == floor && log.isOpenBelow(next.end(log)))),
-                        
                         CutObstacle.of(
                                 StatusCode.CUT_WAITS_FOR_COMMITS,
                                 commits.next().stream()

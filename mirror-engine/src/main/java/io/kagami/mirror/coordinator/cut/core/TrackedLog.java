@@ -31,7 +31,7 @@ final class TrackedLog {
 
     private long reportedSourceStart;
     private long sourceStart;
-    
+
     private Cuts truncations;
 
     TrackedLog(At at, int index) {
@@ -137,9 +137,6 @@ final class TrackedLog {
     long sourceStart() {
         return sourceStart;
     }
-
-    
-
 
     PartitionCut cut() {
         List<Cuts.Cut> earlier = truncations.all();

@@ -80,7 +80,7 @@ class CutTrackerTest {
 
     private void scan(At at, List<Piece> pieces, long startOffset) {
         LogScan scan = at.equals(paused)
-                ? LogScan.unavailable( Cuts.NONE)
+                ? LogScan.unavailable(Cuts.NONE)
                 : new LogScan(ends.get(at), pieces, false, false, startOffset, startOffset, Cuts.NONE);
         assertThat(tracker.onScan(at, scan)).isEmpty();
     }
@@ -217,8 +217,11 @@ class CutTrackerTest {
     }
 
     @Test
-    void anIdlePausedPartitionHoldsNothingBack() { settle(); paused = IN;
-        for (int i = 0; i < 2_000; i++) { prepare("id" + i, OUT);
+    void anIdlePausedPartitionHoldsNothingBack() {
+        settle();
+        paused = IN;
+        for (int i = 0; i < 2_000; i++) {
+            prepare("id" + i, OUT);
             complete("id" + i);
             commitOffset("g" + i, offset(1), true);
             offsetsMarker(false);
