@@ -202,12 +202,20 @@ final class Changelogs {
      * As {@link #verify}, from the last listing, the last fetches and the receipts. It sends nothing to the source.
      *
      * @param drain whether the stop removes the lag of its topics
+     * @param consistent whether the stop goes back to a cut, in which its changelogs match the groups' offsets
      */
-    void recall(Set<String> groups, Start start, boolean drain, Consumer<Map<String, String>> done) {
+    void recall(
+            Set<String> groups, Start start, boolean drain, boolean consistent, Consumer<Map<String, String>> done) {
         Set<String> names = names();
         mirror.topicNames().stream()
                 .filter(topic -> topic.endsWith(SourceCluster.CHANGELOG_SUFFIX))
                 .forEach(names::add);
+        names.removeIf(name -> (consistent && start.stopped().contains(name))
+                || mirror.cluster()
+                        .topic(name)
+                        .filter(topic -> topic.role().isStopped()
+                                && topic.role().lastStop().isConsistent())
+                        .isPresent());
         Set<String> others = new HashSet<>(sourceGroups);
         others.addAll(synced.groupsOf(names.isEmpty() ? List.of() : mirror.topicNames()));
         ChangelogOwners owners = new ChangelogOwners(mirror, synced, names, groups, others);

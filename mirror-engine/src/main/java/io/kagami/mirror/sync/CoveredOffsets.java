@@ -191,17 +191,14 @@ public final class CoveredOffsets {
         return groups;
     }
 
-    /** @param consistent whether the offsets come from a cut, so that only the partitions that are left out matter */
-    public CompletableFuture<Preview> preview(List<LocalTopic> topics, boolean latest, boolean consistent) {
+    public CompletableFuture<Preview> preview(List<LocalTopic> topics, boolean latest) {
         CompletableFuture<StatusSnapshot> read =
                 store.rounds().isEmpty() ? CompletableFuture.completedFuture(NO_STATUSES) : coverage.statuses();
         return read.thenApply(statuses -> {
             Map<Uuid, StopChoice> choices = choices(topics, statuses, latest, topic -> -1);
             List<Notice> warnings = new ArrayList<>();
             choices.values().stream().flatMap(CoveredOffsets::leftOut).findAny().ifPresent(warnings::add);
-            if (consistent) {
-                return new Preview(Map.of(), warnings);
-            }
+
             Map<String, Long> agesMs = new HashMap<>();
             Set<String> uncovered = new TreeSet<>();
             for (LocalTopic topic : topics) {

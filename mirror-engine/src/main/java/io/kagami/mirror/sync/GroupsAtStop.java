@@ -91,7 +91,7 @@ public final class GroupsAtStop {
     }
 
     /** It does not need the source, and never fails. */
-    public CompletableFuture<Findings> find(List<String> topics, boolean drain) {
+    public CompletableFuture<Findings> find(List<String> topics, boolean drain, boolean consistent) {
         Set<String> groups = groupsOf(topics);
         Map<String, Arrival> arrivals = moves.arrivals();
         List<Notice> warnings =
@@ -101,17 +101,18 @@ public final class GroupsAtStop {
                         .flatMap(name -> mirror.cluster().topic(name).stream())
                         .anyMatch(topic ->
                                 topic.role().isOrWasForwarded() && !topic.role().wasDrained());
-        return Stages.of(result -> changelogs.recall(groups, moves.startOf(groups, topics), drain, reasons -> {
-            warnings.addAll(notices(groups, unlisted, reasons));
-            result.complete(new Findings(warnings, topic -> {
-                Set<String> readers = synced.groupsOf(List.of(topic));
-                arrivals.keySet().stream()
-                        .filter(group -> arrivals.get(group).topics().contains(topic))
-                        .forEach(readers::add);
-                readers.retainAll(groups);
-                return notices(readers, unlisted, reasons);
-            }));
-        }));
+        return Stages.of(
+                result -> changelogs.recall(groups, moves.startOf(groups, topics), drain, consistent, reasons -> {
+                    warnings.addAll(notices(groups, unlisted, reasons));
+                    result.complete(new Findings(warnings, topic -> {
+                        Set<String> readers = synced.groupsOf(List.of(topic));
+                        arrivals.keySet().stream()
+                                .filter(group -> arrivals.get(group).topics().contains(topic))
+                                .forEach(readers::add);
+                        readers.retainAll(groups);
+                        return notices(readers, unlisted, reasons);
+                    }));
+                }));
     }
 
     private static List<Notice> notices(Set<String> groups, boolean unlisted, Map<String, String> reasons) {
@@ -126,8 +127,8 @@ public final class GroupsAtStop {
     }
 
     /** Returns the warnings of a stop, and keeps them for its receipts. Must be called before the topics are stopped. */
-    public CompletableFuture<List<Notice>> onStop(List<String> topics, boolean drain) {
-        CompletableFuture<Findings> findings = find(topics, drain);
+    public CompletableFuture<List<Notice>> onStop(List<String> topics, boolean drain, boolean consistent) {
+        CompletableFuture<Findings> findings = find(topics, drain, consistent);
         topics.stream().filter(topic -> !isStopped(topic)).forEach(topic -> stops.put(topic, findings));
         return findings.thenApply(Findings::warnings);
     }
@@ -144,7 +145,7 @@ public final class GroupsAtStop {
         List<String> inherited =
                 topics.stream().filter(topic -> !stops.containsKey(topic)).toList();
         if (!inherited.isEmpty()) {
-            CompletableFuture<Findings> findings = find(inherited, false);
+            CompletableFuture<Findings> findings = find(inherited, false, false);
             inherited.forEach(topic -> stops.put(topic, findings));
         }
         Tasks.all(topics.stream().map(stops::get).distinct().toList()).thenRun(done);

@@ -14,6 +14,7 @@ import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
@@ -148,6 +149,57 @@ class CutReportsTest {
             world.run(2_000);
             assertThat(gauge(world, "age.seconds")).isNaN();
             assertThat(gauge(world, "missing")).isZero();
+        });
+    }
+
+    @Test
+    void afterAnOutageTheRefusalNamesWhyTheCutWasLost() {
+        simulate(world -> {
+            TransactionalId producer = mirror(world, true);
+            world.source.log("idle", 0).appendTransactional(8_000);
+            ok(world.operator.pause("paid"));
+            commit(world, producer);
+            world.source.log("paid", 0).trim(world.source.log("paid", 0).end);
+            ok(world.operator.resume("paid"));
+            world.run(10_000);
+            world.source.stopAll();
+            world.run(30_000);
+
+            Notice refusal = world.operator
+                    .stop("all", Permit.CONSISTENT)
+                    .topics()
+                    .get(0)
+                    .causes()
+                    .get(0);
+            assertThat(refusal.code()).isEqualTo(StatusCode.CUT_UNPROVEN.name());
+            assertThat(refusal.values()).containsEntry(Notice.CAUSE, StatusCode.CUT_LOG_TRUNCATED.name());
+        });
+    }
+
+    @Test
+    void aLaggingChangelogIsNoWarningInAConsistentFailover() {
+        simulate(world -> {
+            world.source.create("app-store-changelog", 1);
+            mirror(world, true);
+            ok(world.operator.alter("topics.include", "idle,paid,app-store-changelog"));
+            world.source.groups.commit("app", "paid", 0, 1, -1);
+            world.run(70_000);
+            ok(world.operator.pause("app-store-changelog"));
+            world.source.log("app-store-changelog", 0).appendBatch(1, 8);
+            world.source.groups.commit("app", "paid", 0, 2, -1);
+            world.run(5_000);
+
+            assertThat(world.operator.stop("all", Permit.DRY_RUN).notices())
+                    .anyMatch(notice -> notice.is(StatusCode.CHANGELOGS_INCOMPLETE));
+            for (MirrorResponse response : List.of(
+                    world.operator.stop("all", Permit.CONSISTENT, Permit.DRY_RUN),
+                    world.operator.stop("all", Permit.CONSISTENT))) {
+                ok(response);
+                assertThat(response.notices())
+                        .noneMatch(notice -> notice.is(StatusCode.CHANGELOGS_INCOMPLETE)
+                                || notice.is(StatusCode.PARTITIONS_NOT_COVERED));
+            }
+            assertThat(world.committed("app", "paid", 0)).isOne();
         });
     }
 }

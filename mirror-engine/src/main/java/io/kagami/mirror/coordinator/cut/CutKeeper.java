@@ -76,6 +76,9 @@ final class CutKeeper {
     /** Why the last round could not read the source or store the cut. */
     private Notice failed;
 
+    /** Why the stored cut was given up, until another is stored. */
+    private Notice lost;
+
     private long provenAtMs = Long.MIN_VALUE;
     private long stalledMs;
     private long nextDiscoveryMs = Long.MIN_VALUE;
@@ -223,10 +226,13 @@ final class CutKeeper {
     }
 
     private void onTruncations(MirrorPartition id, Cuts truncations) {
-        invalid |= !truncations.all().isEmpty()
+        if (!truncations.all().isEmpty()
                 && stored.partition(id)
                         .filter(cut -> !cut.survives(truncations))
-                        .isPresent();
+                        .isPresent()) {
+            invalid = true;
+            lost = StatusCode.CUT_LOG_TRUNCATED.of(id);
+        }
     }
 
     private CompletableFuture<Void> store(CutSession current) {
@@ -249,6 +255,7 @@ final class CutKeeper {
                     if (written) {
                         sourceStarts = starts;
                         halted = null;
+                        lost = null;
                         stalledMs = cut.get().atMs() > provenAtMs ? 0 : stalledMs;
                         provenAtMs = cut.get().atMs();
                     }
@@ -358,7 +365,9 @@ final class CutKeeper {
 
     /** Why the cut does not advance, if that is known. */
     Optional<Notice> obstacle() {
-        return Optional.ofNullable(halted).or(() -> Optional.ofNullable(failed)).or(() -> Optional.ofNullable(session)
+        // An outage is not why there is no cut, because a stored one would survive it.
+        Notice cause = source.isReachable() ? failed : lost;
+        return Optional.ofNullable(halted).or(() -> Optional.ofNullable(cause)).or(() -> Optional.ofNullable(session)
                 .flatMap(CutSession::obstacle));
     }
 

@@ -274,7 +274,8 @@ public final class StopCommands {
                 .onStop(
                         Stream.concat(topics.stream(), stop.alreadyStopped().stream())
                                 .toList(),
-                        stop.drains());
+                        stop.drains(),
+                        stop.isConsistent());
         if (topics.isEmpty()) {
             await(stop, topics, warnings);
             return CompletableFuture.completedFuture(null);

@@ -201,7 +201,8 @@ final class StopDryRun {
                     mirror.whenDone(
                             listed.thenCompose(done -> reviewCut(topics))
                                     .thenCompose(done -> previewOffsets(topics))
-                                    .thenCompose(done -> syncs.groupsAtStop().find(names, stop.drains())),
+                                    .thenCompose(done ->
+                                            syncs.groupsAtStop().find(names, stop.drains(), stop.isConsistent())),
                             findings -> {
                                 if (cut != null && cut.refusal() != null) {
                                     stop.refuse(topics, cut.refusal());
@@ -243,11 +244,9 @@ final class StopDryRun {
     }
 
     private CompletableFuture<?> previewOffsets(List<LocalTopic> topics) {
-        return stop.drains()
+        return stop.drains() || stop.isConsistent()
                 ? CompletableFuture.completedFuture(null)
-                : syncs.covered()
-                        .preview(topics, stop.keepsLatestOffsets(), stop.isConsistent())
-                        .thenAccept(preview -> offsets = preview);
+                : syncs.covered().preview(topics, stop.keepsLatestOffsets()).thenAccept(preview -> offsets = preview);
     }
 
     /** An ordinary failover points to the cut, if the mirror has one. */
