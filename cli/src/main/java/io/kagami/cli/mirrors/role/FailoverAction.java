@@ -29,13 +29,13 @@ public final class FailoverAction extends StopAction {
     @Option(
             names = "--force",
             description =
-                    "Also fail over topics that have not been checked against the source for divergence, and give up damaged offsets that block the failover.")
+                    "Also fail over topics not checked against the source for divergence, and give up damaged offsets that block it.")
     private boolean force;
 
     @Option(
             names = "--consistent",
             description =
-                    "Go back to the mirror's consistent cut, so that exactly-once applications stay exact. Needs failover.consistent=true and all topics.")
+                    "Go back to the cut, so that exactly-once applications stay exact. Needs failover.consistent=true and all topics.")
     private boolean consistent;
 
     @Option(
@@ -49,7 +49,7 @@ public final class FailoverAction extends StopAction {
             paramLabel = "N",
             converter = OffsetGapConverter.class,
             description =
-                    "Skip N offsets above the source's last known end, for consumers that store their own offsets, such as Flink. 'auto' estimates N.")
+                    "Skip N offsets above the source's end, for consumers that store their own, such as Flink. 'auto' estimates N.")
     private Long offsetGap;
 
     static final class OffsetGapConverter implements ITypeConverter<Long> {

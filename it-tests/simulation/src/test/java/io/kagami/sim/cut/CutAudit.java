@@ -42,6 +42,8 @@ public final class CutAudit {
     /** A new coordinator has only its wall clock to tell the cut's age. */
     private final boolean clocksJump;
 
+    private long newestImage;
+
     /** What has happened in a run. */
     public enum Fact {
         /** A consistent failover has stopped topics. */
@@ -104,6 +106,11 @@ public final class CutAudit {
     }
 
     private void onImage(ClusterImage image) {
+        // A follower can publish an image that the leader has skipped.
+        if (image.index() < newestImage) {
+            return;
+        }
+        newestImage = image.index();
         for (String name : Pipelines.TOPICS) {
             TopicImage topic = image.topics().get(name);
             boolean follows = topic == null || topic.mirrored();

@@ -46,6 +46,8 @@ final class History {
     /** The highest offset up to which Kagami has had the source's records since the topic's start. */
     private final Map<TopicPartition, Long> copied = new HashMap<>();
 
+    private long newestImage;
+
     /** The partitions whose source has lost records. It uses their offsets again, so no offset proves what a copy has. */
     private final Set<TopicPartition> diverged = new HashSet<>();
 
@@ -146,6 +148,11 @@ final class History {
     }
 
     private void onImage(ClusterImage image) {
+        // A follower can publish an image that the leader has skipped.
+        if (image.index() < newestImage) {
+            return;
+        }
+        newestImage = image.index();
         for (String name : LifecycleWorld.TOPICS) {
             TopicImage topic = image.topics().get(name);
             Role role = Role.of(topic);
