@@ -219,7 +219,8 @@ class SyncTest {
             world.run(ROUND_MS);
             assertThat(world.committed("ordinary", "t0", 0)).isEqualTo(3);
             assertThat(world.auditor.stores().offsets("t0", 0).size()).isEqualTo(fitting + 1);
-            assertThat(longStateKeys(world)).isEqualTo(fitting);
+            // Each group has a row for its synced offset, and one for its covered offsets.
+            assertThat(longStateKeys(world)).isEqualTo(2L * fitting);
             assertThat(world.operator.sync("groups").errorMessage()).contains("gggg...", "limit on long group IDs");
         });
     }
