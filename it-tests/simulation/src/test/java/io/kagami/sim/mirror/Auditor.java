@@ -182,6 +182,10 @@ public final class Auditor {
         }
     }
 
+    private boolean isDown(int nodeId) {
+        return world.nodes().stream().anyMatch(node -> node.id() == nodeId && !node.running());
+    }
+
     private void look(Node node, List<Sighting> sightings) {
         PartitionTable table = node.partitions();
         for (TopicImage topic : table.image().topics().values()) {
@@ -213,6 +217,10 @@ public final class Auditor {
                 } else if (leads) {
                     stores.follow(new TopicPartition(topic.name(), number), log);
                     statesFollowed += topic.name().equals(OwnTopics.MIRROR_STATE) ? 1 : 0;
+                } else if (topic.name().equals(OwnTopics.MIRROR_LEDGER)
+                        && isDown(topic.partition(number).leader())) {
+                    // The leader may have acknowledged entries since the last audit.
+                    stores.catchUp(new TopicPartition(topic.name(), number), log);
                 }
             }
         }

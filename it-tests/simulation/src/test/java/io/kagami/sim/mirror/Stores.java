@@ -168,6 +168,13 @@ public final class Stores {
         shard.next = leader.end();
     }
 
+    /** Follows a follower's log if that is longer than the last one seen. */
+    void catchUp(TopicPartition id, ReplicaLog follower) {
+        if (!shards.containsKey(id) || follower.end() > shards.get(id).next) {
+            follow(id, follower);
+        }
+    }
+
     private void replayState(Shard shard, Record row) {
         StoreKey key = StoreRecords.key(Utils.toArray(row.key()));
         if (!row.hasValue()) {
