@@ -115,8 +115,10 @@ class TriggeredSyncTest {
     }
 
     @Test
-    void thePreviewOfAConsistentFailoverNamesAPartitionThatIsLeftOut() {
+    void aConsistentFailoverSetsAGroupBackToBeforeAPausedPartitionFellBehind() {
         simulate(() -> {
+            commit("plain", 2);
+            assertThat(offsetSoon("plain")).isEqualTo(2);
             ok(world.operator.pause("t1"));
             world.source.log("t1", 0).appendBatch(1, 10);
             commit("plain", 5);
@@ -124,7 +126,10 @@ class TriggeredSyncTest {
             assertThat(ok(world.operator.stop("all", Permit.CONSISTENT, Permit.DRY_RUN))
                             .notices())
                     .extracting(Notice::code)
-                    .contains(StatusCode.PARTITIONS_NOT_COVERED.name());
+                    .doesNotContain(StatusCode.PARTITIONS_NOT_COVERED.name());
+
+            ok(world.operator.stop("all", Permit.CONSISTENT));
+            assertThat(world.committed("plain", "t0", 0)).isEqualTo(2);
         });
     }
 }
