@@ -197,6 +197,7 @@ final class LogRepair {
                 ranges = List.of(DamagedRange.pending(exam.baseOffset(), exam.endOffset())
                         .in(State.LOST));
             }
+            refill.beforeInexactUse();
             try (SegmentReader file = exam.open()) {
                 log.damage().keepBytes(file, exam.survey().parts(), ranges);
             }
@@ -242,6 +243,7 @@ final class LogRepair {
                 throw new IOException("the other copy was compacted during the repair");
             }
             if (!refill.missedAny()) {
+                refill.beforeInexactUse();
                 install(now, from, to, staging, List.of(), removedEnd(refill));
             }
             return !refill.missedAny();

@@ -446,6 +446,16 @@ final class LocalPartition implements Replica {
     }
 
     @Override
+    public CompletionStage<List<ProducerEntry>> openTransactions() {
+        return CompletableFuture.supplyAsync(
+                () -> {
+                    refuseIfOffline();
+                    return log.producers().openEntries();
+                },
+                loop());
+    }
+
+    @Override
     public Optional<LastTransaction> mirroredTransaction(long producerId) {
         PartitionLog current = log;
         if (current == null || current.offline()) {

@@ -134,6 +134,9 @@ public interface Partition {
     /** The state of one producer at the log end. It does not wait for the loop. */
     ProducerEntry producer(long producerId);
 
+    /** Oldest first. */
+    CompletionStage<List<ProducerEntry>> openTransactions();
+
     /** The producer's last transaction that a mirror has copied; empty while the log is offline. It does not wait for the loop. */
     Optional<LastTransaction> mirroredTransaction(long producerId);
 

@@ -14,6 +14,7 @@ import io.kagami.log.repair.Donor.Chunk;
 import io.kagami.log.repair.Donor.Unavailable;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.runtime.Inspections;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.protocol.Causes;
@@ -217,6 +218,18 @@ final class Donors {
                 throw new Unavailable(name + " throttles its fetches");
             } catch (Refused | CompletionException e) {
                 throw unavailable(name, Causes.of(e));
+            }
+        }
+
+        /** The source's compaction may have replaced records with some that lie beyond the consistent cut. */
+        @Override
+        public void beforeInexactUse() throws Unavailable {
+            MirrorPartition id = new MirrorPartition(topic.mirror(), topic.name(), topic.id(), replica.partition());
+            try {
+                Tasks.orTimeout(sources.beforeRepair(id).toCompletableFuture().copy(), TIMEOUT_MS)
+                        .join();
+            } catch (Refused | CompletionException e) {
+                throw unavailable("the coordinator of mirror " + topic.mirror(), Causes.of(e));
             }
         }
     }

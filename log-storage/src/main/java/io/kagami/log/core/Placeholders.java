@@ -13,11 +13,15 @@ public final class Placeholders {
 
     private Placeholders() {}
 
-    /** A client can choose the sequence, but can write neither a marker nor an empty batch, and compaction resets the base timestamp. */
     public static boolean is(ByteBuffer header, int at) {
-        return BatchHeader.baseSequence(header, at) == TAG
+        return hasTag(header, at, TAG);
+    }
+
+    /** A client can choose the sequence, but can write neither a marker nor an empty batch, and compaction resets the base timestamp. */
+    static boolean hasTag(ByteBuffer header, int at, int tag) {
+        return BatchHeader.baseSequence(header, at) == tag
                 && (BatchHeader.control(header, at)
-                        || (BatchHeader.recordCount(header, at) == 0 && BatchHeader.baseTimestamp(header, at) == TAG));
+                        || (BatchHeader.recordCount(header, at) == 0 && BatchHeader.baseTimestamp(header, at) == tag));
     }
 
     public static ByteBuffer range(long startOffset, long endOffset, int leaderEpoch) {
@@ -29,7 +33,7 @@ public final class Placeholders {
         return empty(offset, offset + 1, leaderEpoch, -1);
     }
 
-    private static ByteBuffer empty(long startOffset, long endOffset, int leaderEpoch, int tag) {
+    static ByteBuffer empty(long startOffset, long endOffset, int leaderEpoch, int tag) {
         ByteBuffer batch = ByteBuffer.allocate(BatchHeader.V2_HEADER);
         batch.putLong(startOffset).putInt(BatchHeader.V2_HEADER - BatchHeader.LOG_OVERHEAD);
         batch.putInt(leaderEpoch).put((byte) 2).putInt(0).putShort((short) 0);
@@ -41,13 +45,17 @@ public final class Placeholders {
 
     /** @param type {@link ControlRecord#COMMIT} or {@link ControlRecord#ABORT} */
     public static ByteBuffer marker(long offset, int leaderEpoch, ProducerEntry producer, int type) {
+        return marker(offset, leaderEpoch, producer, type, TAG);
+    }
+
+    static ByteBuffer marker(long offset, int leaderEpoch, ProducerEntry producer, int type, int tag) {
         ByteBuffer batch = ByteBuffer.allocate(ControlBatch.ABORT_BYTES);
         int coordinatorEpoch = Math.max(0, producer.coordinatorEpoch());
         ControlBatch.putAbort(
                 batch, producer.producerId(), producer.epoch(), coordinatorEpoch, producer.lastTimestampMs());
         BatchHeader.stampBaseOffset(batch, 0, offset);
         BatchHeader.stampLeaderEpoch(batch, 0, leaderEpoch);
-        batch.putInt(BASE_SEQUENCE, TAG).putShort(CONTROL_TYPE, (short) type);
+        batch.putInt(BASE_SEQUENCE, tag).putShort(CONTROL_TYPE, (short) type);
         ControlBatch.seal(batch, 0);
         return batch.flip();
     }

@@ -33,4 +33,7 @@ public interface Donor {
     default boolean mayHaveDiverged() {
         return false;
     }
+
+    /** Called after the last read, before batches of this copy enter the log although they may differ from those that they replace. */
+    default void beforeInexactUse() throws Unavailable {}
 }

@@ -11,6 +11,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -32,6 +33,7 @@ public final class Refill {
     private final LongToIntFunction epochAfter;
     private final Pace pace;
     private final Set<Removals> removals = new HashSet<>();
+    private final Set<Donor> suppliers = new LinkedHashSet<>();
     private String obstacle;
     private boolean missed;
     /** A donor's batch crosses the border of a range, so a neighbor of that range is misplaced. */
@@ -99,6 +101,7 @@ public final class Refill {
                 long reached = take(chunk, floor, offset, to, batches);
                 if (reached > offset) {
                     removals.add(chunk.removals());
+                    suppliers.add(donor);
                     return reached;
                 }
             } catch (Donor.Unavailable e) {
@@ -167,5 +170,16 @@ public final class Refill {
     /** The states of compaction in which donors have supplied something. */
     public Set<Removals> removals() {
         return Set.copyOf(removals);
+    }
+
+    /** See {@link Donor#beforeInexactUse}. */
+    public void beforeInexactUse() throws IOException {
+        try {
+            for (Donor donor : suppliers) {
+                donor.beforeInexactUse();
+            }
+        } catch (Donor.Unavailable e) {
+            throw new IOException(e.getMessage(), e);
+        }
     }
 }

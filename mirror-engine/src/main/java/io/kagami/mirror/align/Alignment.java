@@ -18,6 +18,7 @@ import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.mirror.peer.LeaderCalls;
+import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.OffsetLookup.Request;
@@ -53,6 +54,7 @@ public final class Alignment {
     private final DivergenceFinder divergence;
     private final LogTruncator truncator;
     private final TruncationPlanner planner;
+    private final RetentionGaps gaps;
 
     private final TruncationGuard guard;
     private final RecopyCheck recopyCheck;
@@ -73,7 +75,12 @@ public final class Alignment {
         }
     }
 
-    public Alignment(LeaderContext mirror, SourceCluster source, BatchProbe probe, RetentionCheck retention) {
+    public Alignment(
+            LeaderContext mirror,
+            SourceCluster source,
+            BatchProbe probe,
+            RetentionCheck retention,
+            LeaderEvents events) {
         this.mirror = mirror;
         this.source = source;
         this.divergence = new DivergenceFinder(mirror, source, probe);
@@ -81,7 +88,8 @@ public final class Alignment {
 
         this.guard = new TruncationGuard(source);
         this.recopyCheck = new RecopyCheck(mirror, source, retention);
-        this.planner = new TruncationPlanner(mirror, source, truncator, guard, retention);
+        this.planner = new TruncationPlanner(mirror, source, truncator, guard);
+        this.gaps = new RetentionGaps(mirror, source, planner, truncator, guard, retention, events);
     }
 
     /** The action of LOG_ALIGNMENT. */
@@ -316,12 +324,12 @@ public final class Alignment {
                     .map(copy -> copy.original().startOffset())
                     .orElse(Long.MAX_VALUE);
             if (start.offset() > formerStart) {
-                onGap(run, at, formerStart, start.offset());
+                onGap(run, at, formerStart, start.offset(), attempt);
             } else {
                 restart(run, start.offset(), () -> restarted(run));
             }
         } else if (verdict instanceof Verdict.RetentionGap gap) {
-            onGap(run, at, gap.firstMissing(), gap.sourceStart());
+            onGap(run, at, gap.firstMissing(), gap.sourceStart(), attempt);
         } else if (verdict instanceof Verdict.Diverged diverged) {
             onDiverged(run, diverged.epoch(), diverged.endOffset(), attempt);
         } else if (verdict instanceof Verdict.Failed failed) {
@@ -596,7 +604,7 @@ public final class Alignment {
                 && !planner.permitted(part, Permit.TRUNCATE_LOCAL)) {
             refuse(part, StatusCode.LOCAL_RECORDS, from, at.endOffset());
         } else if (gap && common >= at.endOffset()) {
-            onGap(run, at, at.endOffset(), part.fetch().sourceStart());
+            onGap(run, at, at.endOffset(), part.fetch().sourceStart(), 1);
         } else if (!bounded) {
             planner.all(part, run.current(), at, () -> attempt(run, 1));
         } else if (common < at.endOffset()) {
@@ -618,10 +626,18 @@ public final class Alignment {
                 .failed(why));
     }
 
-    private void onGap(Run run, Position at, long firstMissing, long sourceStart) {
+    private void onGap(Run run, Position at, long firstMissing, long sourceStart, int attempt) {
         Runnable then = () -> restarted(run);
-        planner.gap(
-                run.part(), run.current(), at, firstMissing, sourceStart, () -> restart(run, sourceStart, then), then);
+        gaps.handle(
+                new RetentionGaps.Gap(
+                        run.part(),
+                        run.current(),
+                        at,
+                        firstMissing,
+                        sourceStart,
+                        then,
+                        why -> retry(run, why, attempt)),
+                () -> restart(run, sourceStart, then));
     }
 
     private void putAt(Run run, long offset, Runnable then) {

@@ -15,40 +15,28 @@ import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Plans the truncation and ledger entry for a divergence, a recopy or a retention gap, and passes them through {@link TruncationGuard} to {@link
+ * Plans the truncation and ledger entry for a divergence or a recopy, and passes them through {@link TruncationGuard} to {@link
  * LogTruncator}. Continuations run only while {@code current} is true; an error fails the partition. Used on the mirror's loop only.
  */
 final class TruncationPlanner {
-    private static final Logger LOG = LoggerFactory.getLogger(TruncationPlanner.class);
-
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final LogTruncator truncator;
     private final TruncationGuard guard;
-    private final RetentionCheck retention;
 
-    TruncationPlanner(
-            MirrorContext mirror,
-            SourceCluster source,
-            LogTruncator truncator,
-            TruncationGuard guard,
-            RetentionCheck retention) {
+    TruncationPlanner(MirrorContext mirror, SourceCluster source, LogTruncator truncator, TruncationGuard guard) {
         this.mirror = mirror;
         this.source = source;
         this.truncator = truncator;
         this.guard = guard;
-        this.retention = retention;
     }
 
     /**
@@ -218,7 +206,7 @@ final class TruncationPlanner {
      * Combines a ledger mark with the end of the lost range. A repeated step can lose a longer range, if a deposed leader sent more records or the source
      * deleted more, and that needs its own entry.
      */
-    private static long upTo(long mark, long end) {
+    static long upTo(long mark, long end) {
         return mark ^ Long.rotateLeft(end, Integer.SIZE);
     }
 
@@ -228,82 +216,6 @@ final class TruncationPlanner {
                 .topic(part.id().topic())
                 .map(LocalTopic::desiredIndex)
                 .orElse(0L);
-    }
-
-    /**
-     * Handles a source whose log starts above the destination's end. This cluster has had the handed-over records, so their deletion is no
-     * loss, unless it would have kept them.
-     *
-     * @param follow moves the log to the source's log start offset without a ledger entry, and continues as {@code then} does
-     */
-    void gap(
-            PartitionAlignment part,
-            BooleanSupplier current,
-            Position at,
-            long firstMissing,
-            long sourceStart,
-            Runnable follow,
-            Runnable then) {
-        long handedOver = mirror.handedOverOffset(part.id());
-        if (firstMissing >= handedOver) {
-            loseRecords(part, current, at, firstMissing, sourceStart, then);
-            return;
-        }
-        retention.check(part.id().topic(), current, verdict -> {
-            if (!current.getAsBoolean()) {
-                return;
-            }
-            if (verdict == RetentionCheck.Verdict.UNKNOWN) {
-                gap(part, current, at, firstMissing, sourceStart, follow, then);
-            } else if (verdict != RetentionCheck.Verdict.DELETE) {
-                loseRecords(part, current, at, firstMissing, sourceStart, then);
-            } else if (sourceStart > handedOver) {
-                loseRecords(part, current, at, handedOver, sourceStart, then);
-            } else {
-                follow.run();
-            }
-        });
-    }
-
-    /** Handles a retention gap: the log restarts at the source's log start offset, or the partition fails, by policy or to keep its records. */
-    private void loseRecords(
-            PartitionAlignment part,
-            BooleanSupplier current,
-            Position at,
-            long firstMissing,
-            long sourceStart,
-            Runnable then) {
-        Notice gap = StatusCode.RETENTION_GAP.of(firstMissing, sourceStart - 1);
-        if (mirror.config().haltOnRetentionGap()) {
-            Notice cause = StatusCode.RETENTION_GAP_HALTED.of(firstMissing, sourceStart - 1, mirror.name());
-            halt(part, current, firstMissing, sourceStart, cause);
-            return;
-        }
-        Runnable restart = () -> restart(part, current, at, firstMissing, sourceStart, gap, then);
-        boolean hasNothing = at.isEmpty() && firstMissing >= mirror.handedOverOffset(part.id());
-        if (hasNothing || permitted(part, Permit.TRUNCATE_LOCAL)) {
-            restart.run();
-            return;
-        }
-        part.owner()
-                .note(gap.cause() + "; waiting for the source's topic configs before destination records are deleted");
-        retention.check(part.id().topic(), current, verdict -> {
-            if (!current.getAsBoolean()) {
-                return;
-            }
-            part.owner().note(null);
-            switch (verdict) {
-                case DELETE -> restart.run();
-                case UNKNOWN -> loseRecords(part, current, at, firstMissing, sourceStart, then);
-                case HELD, OWN_RETENTION ->
-                    halt(
-                            part,
-                            current,
-                            firstMissing,
-                            sourceStart,
-                            kept(part, at, firstMissing, sourceStart - 1, verdict));
-            }
-        });
     }
 
     /** A permit applies only to the alignment that its command started, not to later ones caused by errors. A restore may truncate in its first. */
@@ -316,68 +228,13 @@ final class TruncationPlanner {
                 .isPresent();
     }
 
-    private Notice kept(PartitionAlignment part, Position at, long first, long last, RetentionCheck.Verdict verdict) {
-        String reason = verdict == RetentionCheck.Verdict.HELD
-                ? "a retention change is held"
-                : "the destination topic has its own retention";
-        // The retained records of a handover would be deleted too.
-        long start = at.isEmpty() ? first : at.startOffset();
-        long end = Math.max(at.endOffset(), Math.min(last + 1, mirror.handedOverOffset(part.id())));
-        String topic = part.id().topic();
-        return StatusCode.RETENTION_GAP_KEPT.of(first, last, end - start, start, end, reason, mirror.name(), topic);
-    }
-
-    private void restart(
-            PartitionAlignment part,
-            BooleanSupplier current,
-            Position at,
-            long firstMissing,
-            long sourceStart,
-            Notice gap,
-            Runnable then) {
-        LOG.atWarn()
-                .addKeyValue("mirror", mirror.name())
-                .addKeyValue("topic", part.id().topic())
-                .addKeyValue("partition", part.id().partition())
-                .addKeyValue("firstMissing", firstMissing)
-                .addKeyValue("sourceStart", sourceStart)
-                .log("Retention gap: the destination log restarts at the source log start offset");
-        part.onRetentionGap(gap);
-        // The start offset is the mark, because the gap may have grown after a crash.
-        LogTruncator.Plan plan = new LogTruncator.Plan(
-                Kind.RETENTION_GAP,
-                at.startOffset(),
-                sourceStart,
-                firstMissing,
-                sourceStart - 1,
-                sourceStart,
-                -1,
-                gap.cause() + "; the destination log was emptied and restarts at the source log start offset",
-                false);
-        run(part, current, plan, () -> {
-            mirror.meters().retentionGap(sourceStart - firstMissing);
-            then.run();
-        });
-    }
-
-    /** Records the gap, which is a loss even though mirroring halts, and fails the partition. */
-    private void halt(
-            PartitionAlignment part, BooleanSupplier current, long firstMissing, long sourceStart, Notice gap) {
-        String text = gap.cause();
-        // The mark differs from that of the entry for continuing.
-        LedgerEntry entry = gapEntry(
-                part, firstMissing, sourceStart, ~sourceStart, text + "; nothing was truncated on the destination");
-        recordGap(part, current, entry, text, () -> part.owner().failed(Failure.permanent(gap)));
-    }
-
-    private LedgerEntry gapEntry(PartitionAlignment part, long first, long sourceStart, long mark, String action) {
+    LedgerEntry gapEntry(PartitionAlignment part, long first, long sourceStart, long mark, String action) {
         return part.id()
                 .ledgerEntry(
                         mirror.executor().nowMs(), Kind.RETENTION_GAP, first, sourceStart - 1, mark, -1, action, null);
     }
 
-    private void recordGap(
-            PartitionAlignment part, BooleanSupplier current, LedgerEntry entry, String text, Runnable then) {
+    void recordGap(PartitionAlignment part, BooleanSupplier current, LedgerEntry entry, String text, Runnable then) {
         mirror.onLoop(
                 mirror.ledger().add(entry),
                 written -> {
@@ -397,13 +254,13 @@ final class TruncationPlanner {
                 });
     }
 
-    private void run(PartitionAlignment part, BooleanSupplier current, LogTruncator.Plan plan, Runnable then) {
+    void run(PartitionAlignment part, BooleanSupplier current, LogTruncator.Plan plan, Runnable then) {
         Consumer<Throwable> broken = failure -> fail(part, failure);
         guard.check(part, current, () -> truncator.run(part, plan, current, then, broken), why -> part.owner()
                 .failed(why));
     }
 
-    private static void fail(PartitionAlignment part, Throwable failure) {
+    static void fail(PartitionAlignment part, Throwable failure) {
         Notice cause = StatusCode.TRUNCATION_FAILED.of(Texts.reason(failure));
         boolean storage = Causes.of(failure) instanceof StorageFault || MirrorPeers.awaitsUpgrade(failure);
         part.owner().failed(storage ? Failure.storage(cause) : Failure.realign(cause));

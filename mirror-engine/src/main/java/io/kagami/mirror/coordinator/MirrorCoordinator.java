@@ -369,6 +369,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     @Override
+    public CompletionStage<Void> beforeChange(MirrorPartition id, long offset) {
+        return cuts.beforeChange(id, offset);
+    }
+
+    @Override
     public CompletionStage<Void> writable(List<String> topics) {
         return Stages.after(() -> topics.forEach(receipts::onWritable));
     }

@@ -40,22 +40,7 @@ final class BadBatches {
         private long offset = -1;
 
         private int attempts;
-        /** Null unless a batch was quarantined. */
-        private Skip skip;
-
-        /** The fetch offset for a log that ends at {@code end}. */
-        long next(long end, int leaderEpoch) {
-            return skip != null && skip.leaderEpoch() == leaderEpoch ? reached(end) : end;
-        }
-
-        /** The offset below which every batch is appended or quarantined. */
-        long reached(long end) {
-            return skip != null && skip.from() == end ? skip.to() : end;
-        }
     }
-
-    /** The offsets [from, to) are quarantined. They are fetched again in another leader epoch, because another leader may have an intact batch. */
-    private record Skip(long from, long to, int leaderEpoch) {}
 
     BadBatches(LeaderContext mirror, FetcherPool fetchers) {
         this.mirror = mirror;
@@ -113,9 +98,7 @@ final class BadBatches {
                 entry -> {
                     part.assignment().resume();
                     state.offset = -1;
-                    // After consecutive corrupt batches, the log still ends before the first.
-                    long end = state.skip != null && state.skip.to() == first ? state.skip.from() : first;
-                    state.skip = new Skip(end, bad.nextOffset(), requested.leaderEpoch());
+                    part.skip(first, bad.nextOffset(), requested.leaderEpoch());
                     LOG.atWarn()
                             .addKeyValue("mirror", mirror.name())
                             .addKeyValue("topic", part.id().topic())

@@ -157,13 +157,17 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             starts.follow(part);
             return;
         }
-        long end = walk.nextOffset();
-        if (end - requested.offset() != walk.records() || walk.firstOffset() != requested.offset()) {
+        // The source's log can start inside the batch that continues this one.
+        boolean continues = walk.firstOffset() == at.endOffset()
+                && requested.offset() <= part.sourceStart()
+                && part.reached(at.endOffset()) == requested.offset();
+        long expected = continues ? at.endOffset() : requested.offset();
+        if (walk.nextOffset() - expected != walk.records() || walk.firstOffset() != expected) {
             HoleCheck.Verdict holes = part.holes()
                     .judge(
                             batches,
                             walk.validBytes(),
-                            requested.offset(),
+                            expected,
                             part.sourceEnd(),
                             mirror.compacted(part.id().topic()));
             if (holes instanceof HoleCheck.Verdict.Refuse refused) {
@@ -179,11 +183,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
         BatchRules.Verdict verdict = BatchRules.judge(
                 walk,
                 new BatchRules.Facts(
-                        requested.offset(),
-                        requested.lastEpoch(),
-                        empty,
-                        source.fencingEpoch(leader.epoch()),
-                        at.leaderEpoch()));
+                        expected, requested.lastEpoch(), empty, source.fencingEpoch(leader.epoch()), at.leaderEpoch()));
         if (verdict instanceof BatchRules.Verdict.Nothing) {
             // The size limit truncated the first batch. It arrives whole when it leads a response.
             from.move(part, requested);
@@ -256,8 +256,8 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
                             walk.lastEpoch(),
                             requested.leaderEpoch(),
                             mirror.config().fetch().partitionBytes()));
-            // After a quarantined batch, the log ends below the fetch offset.
-            boolean skips = part.badBatches().next(at.endOffset(), requested.leaderEpoch()) == requested.offset();
+            // After skipped offsets, the log ends below the fetch offset.
+            boolean skips = part.fetchOffset(at.endOffset(), requested.leaderEpoch()) == requested.offset();
             long end = skips ? at.endOffset() : requested.offset();
             append = tails.of(part, from.connection(), at)
                     .thenCompose(passed -> mirror.local().appendMirrored(part.id(), end, good));

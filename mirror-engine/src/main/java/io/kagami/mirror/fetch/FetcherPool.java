@@ -100,7 +100,7 @@ final class FetcherPool {
     private Slot slot(PartitionFetch part, Position local, int leaderEpoch) {
         // The epoch of an empty log matters only if the source still has the records that retention has deleted here.
         boolean comparable = !local.isEmpty() || local.endOffset() > part.sourceStart();
-        long from = part.badBatches().next(local.endOffset(), leaderEpoch);
+        long from = part.fetchOffset(local.endOffset(), leaderEpoch);
         // A quarantined batch may have had a later epoch than the last appended one.
         int lastEpoch = comparable && from == local.endOffset() ? local.lastBatchEpoch() : -1;
         return new Slot(from, lastEpoch, leaderEpoch, mirror.config().fetch().partitionBytes());

@@ -34,14 +34,7 @@ final class LogStartFollower {
         return guard.keeps(part.id().topic())
                 || moving.getOrDefault(part, 0) >= FAILED_CHECKS_MAX
                 || isCopyStart(part, part.sourceStart())
-                || heldOffset(part) < part.sourceStart();
-    }
-
-    /** The log start offset must not pass this one before the mirror's cut has advanced. */
-    private long heldOffset(PartitionFetch part) {
-        return mirror.config().keepsCut()
-                ? mirror.cluster().configs().hold(part.id()).startOffset()
-                : Long.MAX_VALUE;
+                || part.heldOffset() < part.sourceStart();
     }
 
     /** After a failback, the destination may have the only copy of the records that the source's start position left out. */
@@ -61,7 +54,7 @@ final class LogStartFollower {
         if (part.sourceStart() > part.reached(at.endOffset())) {
             return; // a retention gap, which alignment handles
         }
-        long target = Math.min(Math.min(part.sourceStart(), heldOffset(part)), at.endOffset());
+        long target = Math.min(Math.min(part.sourceStart(), part.heldOffset()), at.endOffset());
         if (target > at.startOffset() && part.phase() == Phase.MIRRORING && !isCopyStart(part, part.sourceStart())) {
             moving.put(part, 0);
             long action = part.owner().action();

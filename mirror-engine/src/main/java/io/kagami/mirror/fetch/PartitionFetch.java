@@ -41,6 +41,7 @@ public final class PartitionFetch {
 
     private SourceKey sourceKey;
     private SourceMark mark = SourceMark.NONE;
+    private SkippedOffsets skipped = SkippedOffsets.NONE;
     private OptionalLong recreation = OptionalLong.empty();
     private long sourceStart = -1;
     private long sourceEnd = -1;
@@ -149,6 +150,11 @@ public final class PartitionFetch {
         return sourceStart;
     }
 
+    /** The log start offset must not pass this one before the mirror's cut has advanced. */
+    public long heldOffset() {
+        return mirror.config().keepsCut() ? mirror.cluster().configs().hold(id).startOffset() : Long.MAX_VALUE;
+    }
+
     public void onSourceStart(long offset) {
         sourceStart = offset;
     }
@@ -175,9 +181,19 @@ public final class PartitionFetch {
         seenEpoch = Math.max(seenEpoch, epoch);
     }
 
-    /** The offset below which every batch is appended or quarantined, for a log that ends at {@code end}. */
+    /** The offset below which nothing is left to fetch, for a log that ends at {@code end}. */
     long reached(long end) {
-        return badBatches.reached(end);
+        return skipped.reached(end);
+    }
+
+    /** The fetch offset for a log that ends at {@code end}. */
+    long fetchOffset(long end, int leaderEpoch) {
+        return skipped.next(end, leaderEpoch);
+    }
+
+    /** A log that ends at {@code from} is fetched from {@code to} on, in this leader epoch of the source. */
+    public void skip(long from, long to, int leaderEpoch) {
+        skipped = skipped.plus(from, to, leaderEpoch);
     }
 
     private long mirroredEnd() {

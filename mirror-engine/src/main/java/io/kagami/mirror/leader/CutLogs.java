@@ -121,7 +121,7 @@ final class CutLogs {
                 end,
                 pieces.pieces(),
                 pieces.isSparse() || pieces.endOffset() < end,
-                skipped,
+                skipped || pieces.isPadded(),
                 view.startOffset(),
                 job.sourceStart(),
                 job.unavailable().truncations());

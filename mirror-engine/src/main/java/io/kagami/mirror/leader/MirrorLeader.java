@@ -100,7 +100,7 @@ public final class MirrorLeader implements LeaderCalls {
                 new ForwardLeader(mirror, source, id -> partitions.find(id).map(PartitionLifecycle::fetch));
         BatchProbe probe = new BatchProbe(mirror, source);
         FetchPipeline fetchers = new FetchPipeline(mirror, source, budget, probe, retention);
-        Alignment alignment = new Alignment(mirror, source, probe, retention);
+        Alignment alignment = new Alignment(mirror, source, probe, retention, events);
         this.cutLogs = new CutLogs(mirror, partitions);
         this.shared = new PartitionLifecycle.Shared(
                 source,

@@ -70,6 +70,12 @@ public interface CoordinatorCalls {
     /** A log cannot be taken to the cut. Completes when no receipt of that stop can claim the cut any more. */
     CompletionStage<Void> cutMissed(Notice problem);
 
+    /**
+     * The log is about to get batches that the source never had, or has compacted, from the offset on. Completes when no stored cut includes that
+     * offset, and the next cut can only be later than this call. It fails while a failover uses such a cut. Requires format version 8.
+     */
+    CompletionStage<Void> beforeChange(MirrorPartition id, long offset);
+
     /** For partitions whose stop skips offsets. It omits those for which no gap is stored. Requires format version 8. */
     CompletionStage<Map<MirrorPartition, OffsetGap>> gapsOf(List<MirrorPartition> partitions);
 

@@ -125,4 +125,8 @@ public final class LeaderEvents {
     public CompletionStage<Void> cutMissed(Notice problem) {
         return link.call(TIMEOUT_MS, true, coordinator -> coordinator.cutMissed(problem));
     }
+
+    public CompletionStage<Void> beforeChange(MirrorPartition id, long offset) {
+        return link.call(TIMEOUT_MS, true, coordinator -> coordinator.beforeChange(id, offset));
+    }
 }

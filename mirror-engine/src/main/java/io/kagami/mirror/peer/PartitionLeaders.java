@@ -34,6 +34,7 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -308,6 +309,18 @@ public final class PartitionLeaders {
                 STATUS_TIMEOUT_MS,
                 (peer, led) -> request.apply(peer),
                 responses -> then.run());
+    }
+
+    /** Sends a request to this broker and all other active ones, and fails if one of them does. */
+    public CompletableFuture<Void> callAll(Function<LeaderCalls, CompletionStage<Void>> request) {
+        List<Integer> nodes = new ArrayList<>(mirror.leadership().otherBrokers());
+        nodes.add(mirror.leadership().self());
+        return Stages.of(result -> call(
+                List.of(), nodes, STATUS_TIMEOUT_MS, (peer, led) -> request.apply(peer), responses -> responses.stream()
+                        .map(Response::failure)
+                        .filter(Objects::nonNull)
+                        .findFirst()
+                        .ifPresentOrElse(result::completeExceptionally, () -> result.complete(null))));
     }
 
     /** The leader on this node, which shares the coordinator's metadata of the source. */

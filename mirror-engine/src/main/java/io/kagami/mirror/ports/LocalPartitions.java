@@ -37,6 +37,9 @@ public interface LocalPartitions {
     /** First offset of the oldest transaction that is open in the local log, -1 when none is or there is no log. */
     long openTransaction(MirrorPartition partition);
 
+    /** The transactions that are open at the log end, oldest first. */
+    CompletionStage<List<ProducerEntry>> openTransactions(MirrorPartition partition);
+
     /** Outcome of an append. */
     enum Result {
         APPENDED,

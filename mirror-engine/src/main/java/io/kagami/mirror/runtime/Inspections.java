@@ -79,6 +79,15 @@ public final class Inspections {
         return mirrors.running(mirror).readSource(topic, partition, offset, bytes);
     }
 
+    /**
+     * Discards the consistent cut before the source's batches replace stored ones.
+     *
+     * @throws Refused if there is no such mirror
+     */
+    public CompletionStage<Void> beforeRepair(MirrorPartition id) {
+        return mirrors.running(id.mirror()).beforeChange(id, -1);
+    }
+
     /** @throws Refused if there is no such mirror */
     public CompletionStage<Boolean> isCompacted(String mirror, String topic) {
         return mirrors.running(mirror).isCompacted(topic);

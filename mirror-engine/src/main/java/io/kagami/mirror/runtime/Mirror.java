@@ -17,6 +17,7 @@ import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.push.PushLeader;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
@@ -47,6 +48,7 @@ final class Mirror implements MirrorPeers {
     private final RangeReader ranges;
     private final MirrorPeers others;
     private final CoordinatorLink link;
+    private final LeaderEvents events;
     /** Null unless this node is the mirror's coordinator. */
     private Coordination coordination;
 
@@ -64,7 +66,7 @@ final class Mirror implements MirrorPeers {
         this.configs = new ConfigSync(mirror, source);
         this.ranges = new RangeReader(mirror, source);
         this.link = new CoordinatorLink(mirror, this);
-        LeaderEvents events = new LeaderEvents(mirror, link, this::onMirroring);
+        this.events = new LeaderEvents(mirror, link, this::onMirroring);
         this.leader = new MirrorLeader(mirror, source, budget, new RetentionGuard(mirror, configs), events);
         this.pushes = new PushLeader(mirror, source, budget, ranges);
         this.calls = new LoopCalls(mirror.executor());
@@ -217,6 +219,17 @@ final class Mirror implements MirrorPeers {
     /** Reads batches of a mirror topic from the source. Thread-safe. */
     CompletionStage<RangeReader.Batches> readSource(String topic, int partition, long offset, int bytes) {
         return calls.serve(result -> ranges.read(SourceKey.of(ownTopic(topic), partition), offset, bytes, result));
+    }
+
+    /** See {@link CoordinatorCalls#beforeChange}. Thread-safe. */
+    CompletionStage<Void> beforeChange(MirrorPartition id, long offset) {
+        return calls.serve(result -> {
+            if (mirror.config().keepsCut()) {
+                mirror.onLoop(events.beforeChange(id, offset), result::complete, result::completeExceptionally);
+            } else {
+                result.complete(null);
+            }
+        });
     }
 
     /** Whether compaction may have removed records of a mirror topic on either cluster. Thread-safe. */

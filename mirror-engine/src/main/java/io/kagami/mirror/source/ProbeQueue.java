@@ -69,7 +69,7 @@ public final class ProbeQueue {
      * @param bytes the expected size of the batch
      * @param ok receives records, OFFSET_OUT_OF_RANGE, or no records if there are none between the offset and the high watermark; valid only during the call
      */
-    void read(MirrorPartition id, long offset, int bytes, Consumer<PartitionData> ok, Consumer<String> failed) {
+    public void read(MirrorPartition id, long offset, int bytes, Consumer<PartitionData> ok, Consumer<String> failed) {
         SourceCluster.Leader leader = source.leader(id.topic(), id.partition());
         if (leader.node() < 0) {
             failed.accept("the partition has no leader on the source");

@@ -231,6 +231,11 @@ public final class LocalBroker implements LocalPartitions {
     }
 
     @Override
+    public CompletionStage<List<ProducerEntry>> openTransactions(MirrorPartition partition) {
+        return on(partition, Partition::openTransactions);
+    }
+
+    @Override
     public long openTransaction(MirrorPartition partition) {
         return view(
                         partition,

@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -392,6 +393,44 @@ class ConsistentFailoverTest {
             world.run(10_000);
             failOver();
             assertThat(audit.facts()).contains(CutAudit.Fact.TRUNCATED);
+        });
+    }
+
+    /** Leaves the changelog behind, so that the cut stays before the gap. */
+    private void purgeUnmirroredRecords() {
+        Stream.of(Pipelines.REPARTITION, Pipelines.CHANGELOG)
+                .forEach(topic -> world.source.logs(topic).forEach(log -> log.delayMs = Integer.MAX_VALUE));
+        world.run(8_000);
+        pipelines.purge();
+        world.source.logs(Pipelines.REPARTITION).forEach(log -> log.delayMs = 0);
+        world.await("the gap", () -> world.ledger().stream()
+                .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.RETENTION_GAP));
+        world.run(5_000);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1,1", "3,2"})
+    void theCutOutlastsAPurgeOfUnmirroredRecords(int nodes, int version) {
+        simulate(nodes, PipelineMix.steady(version, -1), () -> {
+            startWithCut();
+            purgeUnmirroredRecords();
+            world.source.stopAll();
+            failOver();
+            assertThat(audit.facts()).contains(CutAudit.Fact.TRUNCATED);
+        });
+    }
+
+    @Test
+    void theCutAndTheLogStartPassAPurgeOnceTheMirrorHasCaughtUp() {
+        simulate(() -> {
+            startWithCut();
+            purgeUnmirroredRecords();
+            world.source.logs(Pipelines.CHANGELOG).forEach(log -> log.delayMs = 0);
+            awaitFreshCut();
+            long start = world.source.log(Pipelines.REPARTITION, 0).start;
+            world.await(
+                    "the log start", () -> world.log(Pipelines.REPARTITION, 0).start() == start);
+            failOver();
         });
     }
 

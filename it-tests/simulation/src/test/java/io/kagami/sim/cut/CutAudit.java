@@ -202,11 +202,24 @@ public final class CutAudit {
         Map<TopicPartition, Snapshot> found = new LinkedHashMap<>(snapshots);
         found.replaceAll((partition, snapshot) -> snapshot.withoutGap(
                 stop.receipts.get(partition.topic()).partitions().get(partition.partition())));
+        found.replaceAll((partition, snapshot) -> afterPurges(stop, partition, snapshot));
         Verdicts verdicts = new Verdicts(pipelines, found);
         stop.claim().ifPresent(cut -> judgeCut(stop, cut, verdicts));
         stop.receipts.values().stream()
                 .filter(receipt -> receipt.maySkip().isEmpty())
                 .forEach(receipt -> judgeCoverage(stop, receipt, verdicts));
+    }
+
+    private Snapshot afterPurges(Stop stop, TopicPartition partition, Snapshot snapshot) {
+        Snapshot result = snapshot;
+        Receipt receipt = stop.receipts.get(partition.topic());
+        for (LedgerEntry entry : world.auditor.stores().ledger(receipt.topicId(), partition.partition())) {
+            if (entry.kind() == LedgerEntry.Kind.RETENTION_GAP
+                    && partition.topic().equals(Pipelines.REPARTITION)) {
+                result = result.afterPurge(Pipelines.COUNTER, entry.lastOffset() + 1);
+            }
+        }
+        return result;
     }
 
     private void judgeCoverage(Stop stop, Receipt receipt, Verdicts verdicts) {

@@ -385,7 +385,7 @@ public final class Pipelines {
     }
 
     /** Kafka Streams deletes what it has committed. */
-    private void purge() {
+    void purge() {
         for (int number = 0; number < TASKS; number++) {
             TopicPartition partition = new TopicPartition(REPARTITION, number);
             log(partition).trim(committed(COUNTER, partition));

@@ -86,6 +86,22 @@ record Snapshot(long startOffset, List<Record> visible, Map<String, Long> offset
         return new Snapshot(startOffset, visible, moved);
     }
 
+    /**
+     * The log start follows the source's some time after the cut, so the remains of the records before a retention gap can still be there.
+     *
+     * @param endOffset of the gap; it counts as the log start if the group has passed it
+     */
+    Snapshot afterPurge(String group, long endOffset) {
+        return endOffset > startOffset && position(group) >= endOffset
+                ? new Snapshot(
+                        endOffset,
+                        visible.stream()
+                                .filter(record -> record.offset() >= endOffset)
+                                .toList(),
+                        offsets)
+                : this;
+    }
+
     /** A group without an offset begins at the start of the log. */
     long position(String group) {
         return Math.max(startOffset, offsets.getOrDefault(group, -1L));

@@ -3,6 +3,7 @@ package io.kagami.sim.mirror;
 import io.kagami.broker.core.cluster.PartitionImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord;
+import io.kagami.log.core.GapPadding;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
@@ -94,7 +95,7 @@ final class PartitionAudit {
 
     long copiedEnd() {
         Map.Entry<Long, Stored> last = visible.lastEntry();
-        return last == null || origin(last.getValue()) == null
+        return last == null || (origin(last.getValue()) == null && !isPadding(last.getValue()))
                 ? 0
                 : last.getValue().next();
     }
@@ -208,6 +209,13 @@ final class PartitionAudit {
                 .anyMatch(other -> other.records().equals(added.records()) || (compacted() && other.spansSame(added)));
         boolean fresh = !known && !restarted;
         Batch origin = origin(added);
+        if (isPadding(added)) {
+            require(
+                    auditor.stores().inLedger(topic.id(), number, added.base(), added.next() - 1),
+                    Invariant.NO_SILENT_GAP,
+                    () -> "has the padding " + added + " without a ledger entry");
+            return;
+        }
         if (origin == null) {
             boolean mayBeLocal = source.env.nowMs() - lastWritableMs < auditor.inFlightMs()
                     || ((added.header().isControlBatch() || added.next() <= handedOverEnd())
@@ -237,6 +245,11 @@ final class PartitionAudit {
         copied.put(added.next(), origin);
     }
 
+    private static boolean isPadding(Stored batch) {
+        ByteBuffer bytes = batch.records().buffer();
+        return batch.header().magic() >= 2 && GapPadding.is(bytes, bytes.position());
+    }
+
     /** A stop restores the batches below this offset, which the push's audit checks. */
     private long handedOverEnd() {
         CopyBack copy = topic.partition(number).mirroring().copyBack();
@@ -261,7 +274,7 @@ final class PartitionAudit {
                     () -> "continues with " + added + " and lacks " + skipped);
         }
         require(
-                from <= start || (at != null && at.same(last)),
+                from <= start || (at != null && at.same(last)) || (previous != null && isPadding(previous)),
                 Invariant.IDENTICAL_BATCHES,
                 () -> "has " + previous + " and gets " + added + " of another history");
     }

@@ -259,6 +259,11 @@ public final class ConsistentCuts {
         return stored.update(header -> isInUse() ? header.missed(problem.cause()) : header);
     }
 
+    /** See {@link CoordinatorCalls#beforeChange}. */
+    public CompletionStage<Void> beforeChange(MirrorPartition id, long offset) {
+        return keeper.beforeChange(id, offset);
+    }
+
     /** A forced ordinary failover has named these topics. If one is stopping at the cut, the partitions no longer wait for each other. */
     public CompletionStage<Void> onForced(Collection<String> topics) {
         return topics.stream()

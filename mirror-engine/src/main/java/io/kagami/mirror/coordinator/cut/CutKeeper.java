@@ -11,6 +11,7 @@ import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.sync.Syncs;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -69,6 +71,8 @@ final class CutKeeper {
     private boolean continued;
     /** Whether the stored cut must be deleted, and the session ended. */
     private boolean invalid;
+    /** Whether the session must end without storing another cut. */
+    private boolean outdated;
     /** By topic and partition, how far the log start offsets may follow the source's. */
     private Map<String, List<Long>> sourceStarts = Map.of();
     /** Why the last session has ended or could not start, until a cut is stored. */
@@ -160,8 +164,9 @@ final class CutKeeper {
             halted = topics.isEmpty() ? null : forwarded.orElseGet(StatusCode.CUT_NEEDS_UPGRADE::of);
             return CompletableFuture.completedFuture(null);
         }
-        if (session != null && !session.scope().local().equals(CutScope.Local.of(mirror))) {
+        if (outdated || (session != null && !session.scope().local().equals(CutScope.Local.of(mirror)))) {
             endSession();
+            outdated = false;
         }
         List<String> copies = topics.stream()
                 .map(LocalTopic::name)
@@ -203,7 +208,11 @@ final class CutKeeper {
                             });
                 })
                 // The floor is read after this, so it lies above all that has been compacted.
-                .thenCompose(started -> Stages.<Void>of(done -> sendHolds(false, () -> done.complete(null))));
+                .thenCompose(started -> sendHolds(false).whenComplete((done, failure) -> {
+                    if (failure != null) {
+                        endSession();
+                    }
+                }));
     }
 
     private CompletableFuture<?> advance(CutSession current) {
@@ -238,7 +247,8 @@ final class CutKeeper {
     private CompletableFuture<Void> store(CutSession current) {
         boolean whole = !continued;
         Map<String, List<Long>> starts = current.tracker().sourceStarts();
-        Optional<ProvenCut> cut = invalid ? Optional.empty() : current.tracker().takeCut(whole);
+        Optional<ProvenCut> cut =
+                invalid || outdated ? Optional.empty() : current.tracker().takeCut(whole);
         if (cut.isEmpty()) {
             sourceStarts = stored.header().isEmpty() ? starts : sourceStarts;
             return CompletableFuture.completedFuture(null);
@@ -315,16 +325,18 @@ final class CutKeeper {
         invalid |= expired;
         if (stored.isLoaded()) {
             boolean releases = expired && stored.isEmpty();
-
             stalledMs = releases ? 0 : stalledMs;
-            sendHolds(releases, () -> {});
+            mirror.onLoop(sendHolds(releases), done -> {}, failure -> LOG.atDebug()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("reason", Texts.reason(failure))
+                    .log("A broker keeps its earlier holds until the next call"));
         }
         mirror.executor().after(ROUNDS_PER_HOLD * roundMs(), () -> hold(nowMs));
     }
 
-    private void sendHolds(boolean releasesStarts, Runnable then) {
+    private CompletableFuture<Void> sendHolds(boolean releasesStarts) {
         Map<Uuid, List<CutHold>> holds = holds(releasesStarts);
-        leaders.broadcast(peer -> peer.hold(holds), then);
+        return leaders.callAll(peer -> peer.hold(holds));
     }
 
     /** Before the first cut, no deletion may overtake the scans, and compaction stays where the session began. */
@@ -356,6 +368,22 @@ final class CutKeeper {
     private long sourceStart(String topic, int partition) {
         List<Long> starts = sourceStarts.getOrDefault(topic, List.of());
         return partition < starts.size() ? starts.get(partition) : 0;
+    }
+
+    /** Ends the session, and deletes the stored cut if it includes the offset. */
+    CompletableFuture<Void> beforeChange(MirrorPartition id, long offset) {
+        outdated = true;
+        return stored.settle().thenCompose(settled -> {
+            if (stored.partition(id).filter(cut -> cut.endOffset() > offset).isEmpty()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            return stored.delete(() -> !inUse.getAsBoolean()).thenAccept(deleted -> {
+                if (!deleted) {
+                    throw new Refused(Errors.OPERATION_NOT_ATTEMPTED.code(), "a failover is using the consistent cut");
+                }
+                lost = StatusCode.CUT_LOG_TRUNCATED.of(id);
+            });
+        });
     }
 
     /** Whether the stored cut is about to be deleted. */

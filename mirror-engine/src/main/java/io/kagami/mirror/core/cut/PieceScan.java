@@ -2,6 +2,7 @@ package io.kagami.mirror.core.cut;
 
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
+import io.kagami.log.core.GapPadding;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -18,6 +19,7 @@ public final class PieceScan implements HeaderReader {
     private final Map<Long, Piece> open = new LinkedHashMap<>();
     private long endOffset;
     private boolean sparse;
+    private boolean padded;
 
     /** @param piecesFromOffset earlier batches are checked only for missing records */
     public PieceScan(long fromOffset, long piecesFromOffset, int piecesMax) {
@@ -51,9 +53,11 @@ public final class PieceScan implements HeaderReader {
 
     @Override
     public boolean read(ByteBuffer header, int at, ControlRecord control) {
-        sparse |= lacksRecords(header, at, endOffset);
+        boolean padding = GapPadding.is(header, at);
+        sparse |= padding || lacksRecords(header, at, endOffset);
         endOffset = BatchHeader.lastOffset(header, at) + 1;
         if (endOffset > piecesFromOffset) {
+            padded |= padding;
             pieceOf(header, at, control).ifPresent(this::add);
         }
         return size() < piecesMax;
@@ -83,5 +87,10 @@ public final class PieceScan implements HeaderReader {
 
     public boolean isSparse() {
         return sparse;
+    }
+
+    /** Whether a retention gap may have had pieces. */
+    public boolean isPadded() {
+        return padded;
     }
 }
