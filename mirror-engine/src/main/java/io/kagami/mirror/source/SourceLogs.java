@@ -7,17 +7,15 @@ import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.records.RecordSlices;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
@@ -75,17 +73,26 @@ public final class SourceLogs {
         return source.leader(at.topic(), at.partition()).node();
     }
 
+    /** @param work gets the broker's part of each list */
     private CompletableFuture<?> onLeaders(
-            Stream<At> partitions, BiFunction<Connection, Set<At>, CompletableFuture<?>> work) {
-        Map<Integer, Set<At>> byLeader = partitions.collect(
-                Collectors.groupingBy(this::leader, TreeMap::new, Collectors.toCollection(LinkedHashSet::new)));
+            List<List<At>> lists, BiFunction<Connection, List<List<At>>, CompletableFuture<?>> work) {
+        Map<Integer, List<List<At>>> byLeader = new TreeMap<>();
+        for (int i = 0; i < lists.size(); i++) {
+            for (At at : lists.get(i)) {
+                int leader = leader(at);
+                if (leader < 0) {
+                    return CompletableFuture.failedFuture(new Unreadable(at, Errors.LEADER_NOT_AVAILABLE));
+                }
+                byLeader.computeIfAbsent(leader, any -> lists.stream()
+                                .<List<At>>map(list -> new ArrayList<>())
+                                .toList())
+                        .get(i)
+                        .add(at);
+            }
+        }
         return CompletableFuture.allOf(byLeader.entrySet().stream()
-                .map(led -> led.getKey() < 0
-                        ? CompletableFuture.failedFuture(
-                                new Unreadable(led.getValue().iterator().next(), Errors.LEADER_NOT_AVAILABLE))
-                        : connections
-                                .to(led.getKey())
-                                .thenCompose(connection -> work.apply(connection, led.getValue())))
+                .map(led ->
+                        connections.to(led.getKey()).thenCompose(connection -> work.apply(connection, led.getValue())))
                 .toArray(CompletableFuture<?>[]::new));
     }
 
@@ -94,15 +101,9 @@ public final class SourceLogs {
         List<Map<At, Offset>> results =
                 lookups.stream().<Map<At, Offset>>map(lookup -> new HashMap<>()).toList();
         return onLeaders(
-                        lookups.stream().flatMap(List::stream),
+                        lookups,
                         (connection, led) -> CompletableFuture.allOf(IntStream.range(0, lookups.size())
-                                .mapToObj(i -> list(
-                                        connection,
-                                        lookups.get(i).stream()
-                                                .filter(led::contains)
-                                                .toList(),
-                                        query,
-                                        results.get(i)))
+                                .mapToObj(i -> list(connection, led.get(i), query, results.get(i)))
                                 .toArray(CompletableFuture<?>[]::new)))
                 .thenApply(done -> results);
     }
@@ -131,8 +132,8 @@ public final class SourceLogs {
     public CompletableFuture<?> read(Uuid topicId, Map<At, Long> positions, Reader reader) {
         Map<At, Long> targets = new HashMap<>();
         return onLeaders(
-                positions.keySet().stream(),
-                (connection, led) -> flow.iterate(List.copyOf(led), List::isEmpty, behind -> {
+                List.of(List.copyOf(positions.keySet())),
+                (connection, led) -> flow.iterate(led.get(0), List::isEmpty, behind -> {
                     String topic = behind.get(0).topic();
                     SourceKey key = new SourceKey(topic, topicId, 0);
                     Map<Integer, Long> offsets =

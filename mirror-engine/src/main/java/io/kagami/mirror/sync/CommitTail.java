@@ -8,6 +8,7 @@ import io.kagami.mirror.source.SourceConnections;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
@@ -19,20 +20,22 @@ public final class CommitTail {
     /** Just below a second, so that every other read of the tail starts a round. */
     private static final long EVERY_MS = 900;
 
-    /** A group ID counts as one entry for each 256 characters. Beyond this, the tail has a gap. */
+    /** A group and a topic count as one entry for each 256 characters of the group ID. Beyond this, the tail has a gap. */
     private static final int ENTRIES_MAX = 150_000;
 
     private record Transaction(At partition, long producerId) {}
+
+    private record Commit(String group, String topic) {}
 
     private final MirrorContext mirror;
     private final GroupSync sync;
     private final SourceConnections connections;
     private final Runnable completeRound;
-    private final Map<Transaction, Set<String>> open = new HashMap<>();
+    private final Map<Transaction, Set<Commit>> open = new HashMap<>();
 
-    private Set<String> committed = new HashSet<>();
+    private Set<Commit> committed = new HashSet<>();
     /** They are read twice, because a group coordinator shows a commit only a moment after its log does. */
-    private Set<String> previous = Set.of();
+    private Set<Commit> previous = Set.of();
 
     private long entries;
     /** Since when there is no gap; null before the first read. */
@@ -59,22 +62,23 @@ public final class CommitTail {
         Transaction transaction = piece == null ? null : new Transaction(partition, piece.producerId());
         for (OffsetRecord record : records) {
             if (mirror.cluster().topic(record.at().topic()).isPresent()) {
+                Commit commit = new Commit(record.group(), record.at().topic());
                 if (transaction == null) {
-                    onCommit(record.group());
+                    onCommit(commit);
                 } else {
-                    open.computeIfAbsent(transaction, any -> new HashSet<>()).add(record.group());
+                    open.computeIfAbsent(transaction, any -> new HashSet<>()).add(commit);
                 }
             }
         }
-        Set<String> ended = piece != null && piece.hasMarker() ? open.remove(transaction) : null;
+        Set<Commit> ended = piece != null && piece.hasMarker() ? open.remove(transaction) : null;
         if (ended != null && piece.committed()) {
             ended.forEach(this::onCommit);
         }
     }
 
-    private void onCommit(String group) {
-        if (entries <= ENTRIES_MAX && committed.add(group)) {
-            entries += 1 + group.length() / 256;
+    private void onCommit(Commit commit) {
+        if (entries <= ENTRIES_MAX && committed.add(commit)) {
+            entries += 1 + commit.group().length() / 256;
         }
     }
 
@@ -84,8 +88,14 @@ public final class CommitTail {
         if (closed || running || (sinceMs != null && nowMs < dueAtMs)) {
             return;
         }
-        Set<String> groups = new HashSet<>(committed);
-        groups.addAll(previous);
+        Set<String> groups = new HashSet<>();
+        Set<String> topics = new HashSet<>();
+        for (Set<Commit> commits : List.of(committed, previous)) {
+            for (Commit commit : commits) {
+                groups.add(commit.group());
+                topics.add(commit.topic());
+            }
+        }
         groups.removeIf(group -> !mirror.config().syncs().groups().matches(group));
         boolean gap = sinceMs == null || entries > ENTRIES_MAX;
         previous = committed;
@@ -96,7 +106,7 @@ public final class CommitTail {
             return;
         }
         running = true;
-        sync.triggered(groups, new GroupSync.Trigger(sinceMs, atMs, connections), missed -> {
+        sync.triggered(groups, new GroupSync.Trigger(sinceMs, atMs, topics, connections), missed -> {
             running = false;
             dueAtMs = nowMs + EVERY_MS;
             if (missed && !closed) {

@@ -57,6 +57,7 @@ final class Coverage {
         private final Map<SyncedOffsets.Key, There> offsets = new HashMap<>();
         private final Map<Uuid, Long> syncedAtMs = new HashMap<>();
         private boolean anyComplete;
+        private boolean anyPartial;
     }
 
     /** @param clock the mirror's, which continues from one coordinator to the next */
@@ -97,6 +98,7 @@ final class Coverage {
             waiting = waiting == null ? new Batch() : waiting;
             waiting.offsets.putAll(reading);
             waiting.anyComplete |= complete;
+            waiting.anyPartial |= !complete;
             long originMs = clock.getAsLong() - mirror.executor().elapsedMs();
             syncedAtMs.forEach((name, atMs) -> mirror.cluster()
                     .topic(name)
@@ -167,7 +169,7 @@ final class Coverage {
         };
         observe(progress)
                 .thenRun(
-                        batch.anyComplete || pauseMs < PAUSE_MIN_MS
+                        !batch.anyPartial || pauseMs < PAUSE_MIN_MS
                                 ? resume
                                 : () -> mirror.executor().after(Math.min(pauseMs, PAUSE_MAX_MS), resume));
     }

@@ -83,11 +83,11 @@ final class GroupSync {
     }
 
     /**
-     * Says that no other groups than the given ones have committed in this time, apart from those of earlier triggers.
+     * Says that no other groups than the given ones have committed in this time, and for no other topics, apart from those of earlier triggers.
      *
      * @param sinceMs on the monotonic clock
      */
-    record Trigger(long sinceMs, long untilMs, SourceConnections connections) {}
+    record Trigger(long sinceMs, long untilMs, Set<String> topics, SourceConnections connections) {}
 
     /** One offset that was read from the source. */
     private record Item(SyncedOffsets.Key key, At at, There source) {}
@@ -191,7 +191,10 @@ final class GroupSync {
 
     private void enqueue(Set<String> only, Trigger trigger, boolean stable, Consumer<Round> ended) {
         enqueue(() -> leaders.statuses(
-                mirror.topicNames(), statuses -> new Round(only, trigger, ended).start(statuses, stable)));
+                mirror.topicNames().stream()
+                        .filter(topic -> trigger == null || trigger.topics().contains(topic))
+                        .toList(),
+                statuses -> new Round(only, trigger, ended).start(statuses, stable)));
     }
 
     private void enqueue(Runnable round) {
@@ -316,9 +319,10 @@ final class GroupSync {
 
         void start(StatusSnapshot statuses, boolean stable) {
             this.stable = stable;
-            Set<Uuid> all = new HashSet<>();
+            Set<Uuid> all = mirror.cluster().topicsOf(mirror.name()).stream()
+                    .map(LocalTopic::topicId)
+                    .collect(Collectors.toSet());
             for (PartitionStatus part : statuses.all().toList()) {
-                all.add(part.id().topicId());
                 if (part.phase() == Phase.MIRRORING) {
                     mirrored.add(part.at());
                     part.log().ifPresent(log -> logsAtStart.put(part.at(), log));

@@ -11,6 +11,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
@@ -108,19 +109,24 @@ public final class TxnRecords {
      * @throws IllegalArgumentException when the layout is broken
      */
     public static Optional<TxnRecord> decode(ByteBuffer key, ByteBuffer value) {
+        return decode(key, value, phase -> true);
+    }
+
+    /** As the other, but a transaction in another phase has no partitions. */
+    public static Optional<TxnRecord> decode(ByteBuffer key, ByteBuffer value, Predicate<TxnPhase> withPartitions) {
         try {
             ByteBuffer in = key.duplicate();
             if (in.getShort() != KEY) {
                 return Optional.empty();
             }
             String id = string(in, in.getShort());
-            return Optional.of(new TxnRecord(id, value == null ? null : value(id, value.duplicate())));
+            return Optional.of(new TxnRecord(id, value == null ? null : value(id, value.duplicate(), withPartitions)));
         } catch (BufferUnderflowException e) {
             throw new IllegalArgumentException("it ends in the middle of a field", e);
         }
     }
 
-    private static Txn value(String id, ByteBuffer in) {
+    private static Txn value(String id, ByteBuffer in, Predicate<TxnPhase> withPartitions) {
         short version = in.getShort();
         if (version < 0 || version > VALUE) {
             throw new IllegalArgumentException("version " + version + " of a transaction is not known, only 0 and 1");
@@ -132,7 +138,7 @@ public final class TxnRecords {
         byte number = in.get();
         TxnPhase phase = TxnPhase.of(number)
                 .orElseThrow(() -> new IllegalArgumentException("transaction state " + number + " is not known"));
-        Set<TopicPartition> partitions = partitions(in, flexible);
+        Set<TopicPartition> partitions = partitions(in, flexible, withPartitions.test(phase));
         long updatedMs = in.getLong();
         long startMs = in.getLong();
         long previous = -1;
@@ -170,12 +176,18 @@ public final class TxnRecords {
         in.position(in.position() + bytes);
     }
 
-    private static Set<TopicPartition> partitions(ByteBuffer in, boolean flexible) {
+    private static Set<TopicPartition> partitions(ByteBuffer in, boolean flexible, boolean wanted) {
         Set<TopicPartition> partitions = new HashSet<>();
         for (int topics = count(in, flexible); topics > 0; topics--) {
-            String topic = string(in, flexible ? ByteUtils.readUnsignedVarint(in) - 1 : in.getShort());
-            for (int left = count(in, flexible); left > 0; left--) {
-                partitions.add(new TopicPartition(topic, in.getInt()));
+            int nameBytes = flexible ? ByteUtils.readUnsignedVarint(in) - 1 : in.getShort();
+            if (wanted) {
+                String topic = string(in, nameBytes);
+                for (int left = count(in, flexible); left > 0; left--) {
+                    partitions.add(new TopicPartition(topic, in.getInt()));
+                }
+            } else {
+                skip(in, nameBytes);
+                skip(in, Math.max(0, count(in, flexible)) * Integer.BYTES);
             }
             for (int tags = flexible ? ByteUtils.readUnsignedVarint(in) : 0; tags > 0; tags--) {
                 ByteUtils.readUnsignedVarint(in);

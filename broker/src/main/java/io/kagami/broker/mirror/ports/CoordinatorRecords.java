@@ -4,6 +4,7 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
 import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.broker.core.group.GroupRecords;
 import io.kagami.broker.core.txn.Txn;
+import io.kagami.broker.core.txn.TxnPhase;
 import io.kagami.broker.core.txn.TxnRecord;
 import io.kagami.broker.core.txn.TxnRecords;
 import io.kagami.mirror.core.group.GroupRules.There;
@@ -12,9 +13,9 @@ import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.LocalGroups.At;
 import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
-import java.util.stream.Collectors;
 
 /** Decodes a source's internal topics with the codecs of this broker's coordinators, which use Kafka's layouts. Thread-safe. */
 public final class CoordinatorRecords implements InternalRecords {
@@ -38,7 +39,7 @@ public final class CoordinatorRecords implements InternalRecords {
     @Override
     public Optional<StateRecord> state(ByteBuffer key, ByteBuffer value) {
         TxnRecord decoded = Optional.ofNullable(key)
-                .flatMap(present -> TxnRecords.decode(present, value))
+                .flatMap(present -> TxnRecords.decode(present, value, phase -> phase == TxnPhase.PREPARE_COMMIT))
                 .orElseThrow(() -> new IllegalArgumentException("the version of its key is not known"));
         return Optional.ofNullable(decoded.value()).map(CoordinatorRecords::state);
     }
@@ -51,11 +52,8 @@ public final class CoordinatorRecords implements InternalRecords {
                     case COMPLETE_COMMIT -> Step.COMPLETE_COMMIT;
                     default -> Step.OTHER;
                 };
-        Set<At> partitions = step != Step.PREPARE_COMMIT
-                ? Set.of()
-                : txn.partitions().stream()
-                        .map(each -> new At(each.topic(), each.partition()))
-                        .collect(Collectors.toSet());
+        Set<At> partitions = new HashSet<>();
+        txn.partitions().forEach(each -> partitions.add(new At(each.topic(), each.partition())));
         return new StateRecord(
                 txn.id(), step, txn.producerId(), txn.epoch(), txn.version() >= Txn.EPOCH_BUMPS, partitions);
     }

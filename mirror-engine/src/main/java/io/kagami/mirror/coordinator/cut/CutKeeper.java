@@ -40,11 +40,12 @@ import org.slf4j.LoggerFactory;
 final class CutKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(CutKeeper.class);
     private static final long ROUND_MS = 500;
-    /** A round visits every partition, so it takes a millisecond for each, up to this time. */
-    private static final long LONG_ROUND_MS = 1_000;
+    /** A round visits every partition, so it takes two milliseconds for each, up to this time. */
+    private static final long LONG_ROUND_MS = 2_000;
     /** A round of a still larger mirror takes a millisecond for this many partitions. */
     private static final int PARTITIONS_PER_MS = 4;
 
+    private static final int EARLY_ROUNDS = 4;
     private static final int ROUNDS_PER_HOLD = 4;
     private static final long DISCOVERY_MS = 10_000;
     /** The pause after a cause that only a change on the source removes. */
@@ -87,6 +88,9 @@ final class CutKeeper {
     private long stalledMs;
     private long nextDiscoveryMs = Long.MIN_VALUE;
     private int partitions;
+    /** The consecutive rounds that have not admitted their barrier. */
+    private long roundsBehind;
+
     private boolean running;
     private boolean holding;
 
@@ -123,13 +127,13 @@ final class CutKeeper {
     }
 
     private long roundMs() {
-        return Math.max(Math.max(ROUND_MS, Math.min(partitions, LONG_ROUND_MS)), partitions / PARTITIONS_PER_MS);
+        return Math.max(Math.max(ROUND_MS, Math.min(2L * partitions, LONG_ROUND_MS)), partitions / PARTITIONS_PER_MS);
     }
 
     private void round() {
         long startedAtMs = mirror.executor().elapsedMs();
         stored.settle().thenCompose(loaded -> step()).whenComplete((done, failure) -> {
-            long periodMs = failure == null ? roundMs() : onFailure(Causes.of(failure));
+            long periodMs = failure == null ? onSuccess() : onFailure(Causes.of(failure));
             running = mirror.config().keepsCut() || !stored.isEmpty();
             if (running) {
                 mirror.executor()
@@ -277,7 +281,13 @@ final class CutKeeper {
                 + filters.getOrDefault(MirrorKey.GROUPS_EXCLUDE, List.of());
     }
 
-    /** Returns the time between the start of this round and that of the next. */
+    /** Returns the time between the start of this round and that of the next. A cut that is nearly current does not wait for a long round. */
+    private long onSuccess() {
+        roundsBehind = session == null || session.tracker().isCurrent() ? 0 : roundsBehind + 1;
+        return roundsBehind > 0 && roundsBehind <= EARLY_ROUNDS ? Math.max(ROUND_MS, roundMs() / 4) : roundMs();
+    }
+
+    /** As {@link #onSuccess}. */
     private long onFailure(Throwable failure) {
         if (!(failure instanceof Halt halt)) {
             failed = StatusCode.CUT_FAILED.of(Texts.reason(failure));

@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator.cut.core;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Predicate;
 
 /** A transaction for which the source's transaction log has a PrepareCommit record. It is certain once its CompleteCommit follows. */
 final class Commit {
@@ -15,6 +16,7 @@ final class Commit {
     private final List<TrackedPiece> pieces = new ArrayList<>(0);
     private long completeOffset = Long.MAX_VALUE;
     private int markersMissing;
+    private int piecesInOrder;
     private boolean marked;
 
     /** @param quietOffset from this offset of the transaction log on, no commit of the same ID is under way that was prepared before the tail began */
@@ -72,6 +74,14 @@ final class Commit {
 
     List<TrackedPiece> pieces() {
         return pieces;
+    }
+
+    /** The end of a log only rises, so a piece that has passed is not tested again. */
+    boolean isInOrder(Predicate<TrackedPiece> test) {
+        while (piecesInOrder < pieces.size() && test.test(pieces.get(piecesInOrder))) {
+            piecesInOrder++;
+        }
+        return piecesInOrder == pieces.size();
     }
 
     void expectMarker() {

@@ -64,7 +64,11 @@ final class CutOffsets {
     }
 
     static long sizeOf(Collection<Write> writes) {
-        return writes.stream().mapToLong(Write::size).sum();
+        long sum = 0;
+        for (Write write : writes) {
+            sum += write.size();
+        }
+        return sum;
     }
 
     private static long sizeOf(Write write) {

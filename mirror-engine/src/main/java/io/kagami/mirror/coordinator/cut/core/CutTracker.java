@@ -154,9 +154,8 @@ public final class CutTracker {
      * @param records by their offset in the log
      */
     public void onOffsets(At at, long endOffset, Piece piece, SortedMap<Long, OffsetRecord> records) {
-        List<CutOffsets.Write> writes = records.entrySet().stream()
-                .map(each -> CutOffsets.Write.of(each.getValue(), each.getKey()))
-                .toList();
+        List<CutOffsets.Write> writes = new ArrayList<>(records.size());
+        records.forEach((offset, record) -> writes.add(CutOffsets.Write.of(record, offset)));
         if (piece == null) {
             writes.forEach(offsets::onPlain);
         } else {
@@ -239,19 +238,31 @@ public final class CutTracker {
 
     /** Rule 2: a failover truncates none of its records. This also keeps the earlier commits of a changelog or a group, whoever made them. */
     private boolean isInOrder(Commit commit) {
-        return commit.pieces().stream()
-                .allMatch(piece -> piece.log().isOffsetsLog()
-                        ? piece.offsets().stream()
-                                .allMatch(write -> piece.endOffset()
-                                        <= offsets.end(write.key().group()))
-                        : piece.endOffset() <= piece.log().end());
+        return commit.isInOrder(this::isInOrder);
+    }
+
+    private boolean isInOrder(TrackedPiece piece) {
+        if (!piece.log().isOffsetsLog()) {
+            return piece.endOffset() <= piece.log().end();
+        }
+        for (CutOffsets.Write write : piece.offsets()) {
+            if (piece.endOffset() > offsets.end(write.key().group())) {
+                return false;
+            }
+        }
+        return true;
     }
 
     /** Rule 3: a failover changes nothing that it has consumed. */
     private boolean hasInput(Commit commit) {
-        return commit.pieces().stream()
-                .flatMap(piece -> piece.offsets().stream())
-                .allMatch(this::isStable);
+        for (TrackedPiece piece : commit.pieces()) {
+            for (CutOffsets.Write input : piece.offsets()) {
+                if (!isStable(input)) {
+                    return false;
+                }
+            }
+        }
+        return true;
     }
 
     private boolean isStable(CutOffsets.Write input) {
@@ -274,6 +285,11 @@ public final class CutTracker {
             admitted = barrier;
         }
         barriers.removeIf(barrier -> admitted != null && barrier.number() < admitted.number());
+    }
+
+    /** Whether the cut includes the last barrier. */
+    public boolean isCurrent() {
+        return isAboveFloor() && admitted.number() == lastBarrier;
     }
 
     private boolean isAboveFloor() {

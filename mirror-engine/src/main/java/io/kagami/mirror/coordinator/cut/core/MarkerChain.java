@@ -154,7 +154,12 @@ final class MarkerChain {
             markers.get(i - 1).atLeast(markers.get(i).low - 1);
             markers.get(i - 1).atMost(markers.get(i).high - markers.get(i).step());
         }
-        return markers.stream().allMatch(marker -> marker.low <= marker.high);
+        for (Marker marker : markers) {
+            if (marker.low > marker.high) {
+                return false;
+            }
+        }
+        return true;
     }
 
     private boolean isResolved(Marker marker) {

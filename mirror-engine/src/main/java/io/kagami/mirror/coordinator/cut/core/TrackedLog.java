@@ -15,6 +15,7 @@ import java.util.TreeSet;
 final class TrackedLog {
     private final At at;
     private final int index;
+    private final boolean offsetsLog;
     /** By producer ID. */
     private final Map<Long, TrackedPiece> open = new HashMap<>(0);
     /** By first offset, the pieces that are neither kept nor aborted. */
@@ -37,6 +38,7 @@ final class TrackedLog {
     TrackedLog(At at, int index) {
         this.at = at;
         this.index = index;
+        this.offsetsLog = at.topic().equals(InternalRecords.OFFSETS_TOPIC);
     }
 
     At at() {
@@ -48,7 +50,7 @@ final class TrackedLog {
     }
 
     boolean isOffsetsLog() {
-        return at.topic().equals(InternalRecords.OFFSETS_TOPIC);
+        return offsetsLog;
     }
 
     /** -1 before the first scan. */
@@ -98,8 +100,12 @@ final class TrackedLog {
     void keep(TrackedPiece piece) {
         undecided.remove(piece.firstOffset());
         markers.remove(piece.markerOffset());
-        committed.put(piece.markerOffset(), piece.producerId());
-        committed.headMap(markers.isEmpty() ? Long.MAX_VALUE : markers.first()).clear();
+        if (markers.isEmpty()) {
+            committed.clear();
+        } else {
+            committed.put(piece.markerOffset(), piece.producerId());
+            committed.headMap(markers.first()).clear();
+        }
     }
 
     /** Returns false if the log has been truncated since the last report. */
