@@ -335,7 +335,7 @@ public final class Demo implements AutoCloseable {
         startKagami();
         try (Wire from = connect(source);
                 Wire to = connect(kagami.bootstrap())) {
-            new Disaster(kafka, from, to, MIRROR, screen, steps).run(plan.security(), kagami.bootstrap());
+            new Disaster(kafka, from, to, MIRROR, screen, steps).run(plan.security());
         } catch (Refused | DemoFailed e) {
             throw new DemoFailed(e.getMessage() + "\n" + kagami.logTails(), e);
         }

@@ -66,7 +66,7 @@ public final class DemoCommand implements Callable<Integer> {
     @Option(
             names = "--disaster",
             description =
-                    "Instead of the comparison, kill the source under an exactly-once bank, fail over consistently and audit its books. Needs a JDK. Cannot be used with --source or --round-trip.")
+                    "Instead of the comparison, kill the source under an exactly-once bank, fail over consistently and audit its books. Cannot be used with --source or --round-trip.")
     private boolean disaster;
 
     @Option(names = "--once", description = "Exit after the comparison, with code 0 if all partitions are identical.")
@@ -164,7 +164,6 @@ public final class DemoCommand implements Callable<Integer> {
                     spec.commandLine(),
                     "--disaster kills its own source, so it cannot be used with --source or --round-trip");
         }
-        Disaster.requireCompiler();
     }
 
     private void checkSource() {

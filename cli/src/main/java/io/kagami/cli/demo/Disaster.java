@@ -3,9 +3,6 @@ package io.kagami.cli.demo;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
-import io.kagami.cli.wire.Groups;
-import io.kagami.cli.wire.Offsets;
-import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
@@ -17,16 +14,13 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
-import org.apache.kafka.common.TopicPartition;
 
 /**
  * The demo of a consistent failover: the source is killed under an exactly-once bank while one of its topics lags, and the bank continues on Kagami. Each
  * step throws {@link DemoFailed} unless its result is the one that it prints. Blocks; for one thread.
  */
 final class Disaster {
-    private static final String PROGRAM = "DemoBank.java";
-    private static final String GROUP = "bank";
-    private static final int PARTITIONS = 3;
+    private static final int ORDERS_PER_STEP = 60;
     private static final int BOOKED_MIN = 1_000;
     private static final int TORN_MIN = 300;
     private static final long PATIENCE_MS = 90_000;
@@ -47,36 +41,29 @@ final class Disaster {
         this.steps = steps;
     }
 
-    /** The bank runs from its source file. */
-    static void requireCompiler() {
-        if (ModuleLayer.boot().findModule("jdk.compiler").isEmpty()) {
-            throw new DemoFailed("--disaster compiles a small application, so it needs a JDK. Set JAVA_HOME to one.");
-        }
-    }
-
-    /** @param kagami the bootstrap servers of the destination */
-    void run(SourceSecurity security, String kagami) {
+    void run(SourceSecurity security) {
         steps.begin("Starting a bank on the source");
         SourceWriter writer = new SourceWriter(source);
-        Books.TOPICS.forEach(topic -> writer.create(topic, PARTITIONS, Map.of()));
-        try (ChildJvm bank = kafka.startProgram(PROGRAM, "bank-on-source", List.of(kafka.bootstrap(), "customers"))) {
-            await(bank, "the bank's first commit", () -> !new Groups(source)
-                    .committed(GROUP)
-                    .isEmpty());
-            steps.done("Started a bank that books each transfer's debit and credit in one transaction");
-            mirror(bank, security);
-            lag(bank);
-            steps.begin("Killing the source");
-            kafka.kill(1);
-            bank.kill();
-            steps.done("Killed the source and the bank with SIGKILL");
-        }
+        Books.TOPICS.forEach(topic -> writer.create(topic, Bank.PARTITIONS, Map.of()));
+        Bank bank = new Bank(source);
+        work(bank);
+        steps.done("Started a bank that books each transfer's debit and credit in one transaction");
+        mirror(bank, security);
+        lag(bank);
+        steps.begin("Killing the source");
+        kafka.kill(1);
+        steps.done("Killed the source with SIGKILL");
         failOver();
-        continueBank(kagami);
+        continueBank();
         audit();
     }
 
-    private void mirror(ChildJvm bank, SourceSecurity security) {
+    private static void work(Bank bank) {
+        bank.order(ORDERS_PER_STEP);
+        bank.book();
+    }
+
+    private void mirror(Bank bank, SourceSecurity security) {
         steps.begin("Mirroring the running bank");
         new MirrorRun(destination, mirror, screen, steps)
                 .start(kafka.bootstrap(), security, Map.of("failover.consistent", "true"));
@@ -95,7 +82,7 @@ final class Disaster {
         return cut.isProven() && cut.notes().isEmpty();
     }
 
-    private void lag(ChildJvm bank) {
+    private void lag(Bank bank) {
         steps.begin("Letting topic " + Books.CREDITS + " fall behind");
         command(PrivateApi.PAUSE_MIRROR_TOPICS, Books.CREDITS, List.of(), "Cannot pause the mirror");
         await(bank, "a lag", () -> count(Books.DEBITS) - count(Books.CREDITS) >= TORN_MIN);
@@ -119,18 +106,13 @@ final class Disaster {
                 + Numbers.count(cut.credits().size()) + " credits");
     }
 
-    private void continueBank(String kagami) {
+    private void continueBank() {
         steps.begin("Starting the same bank on Kagami");
         int before = count(Books.CREDITS);
-        Map<TopicPartition, Long> ends = new Offsets(destination).ends(destination.metadata(List.of(Books.TRANSFERS)));
-        try (ChildJvm bank = kafka.startProgram(PROGRAM, "bank-on-kagami", List.of(kagami))) {
-            await(bank, "the remaining transfers", () -> new Groups(destination)
-                    .committed(GROUP)
-                    .equals(ends));
-            // The markers of the last transaction can follow its offsets.
-            int transfers = count(Books.TRANSFERS);
-            await(bank, "the last entries", () -> Math.min(count(Books.DEBITS), count(Books.CREDITS)) >= transfers);
-        }
+        int transfers = count(Books.TRANSFERS);
+        new Bank(destination).book();
+        // The markers of a transaction follow its commit.
+        await("the last entries", () -> Math.min(count(Books.DEBITS), count(Books.CREDITS)) >= transfers);
         steps.done("Continued the bank on Kagami, where it booked " + Numbers.count(count(Books.CREDITS) - before)
                 + " more transfers");
     }
@@ -172,23 +154,19 @@ final class Disaster {
         return response;
     }
 
-    /** Requests fail until the coordinators have loaded, so they are repeated. */
-    private void await(ChildJvm bank, String what, BooleanSupplier arrived) {
-        long deadlineMs = steps.nowMs() + PATIENCE_MS;
-        String lastError = "";
-        while (bank.alive() && steps.nowMs() < deadlineMs) {
-            try {
-                if (arrived.getAsBoolean()) {
-                    return;
-                }
-                lastError = "";
-            } catch (Refused e) {
-                lastError = " " + e.getMessage();
+    /** The bank works meanwhile. */
+    private void await(Bank bank, String what, BooleanSupplier arrived) {
+        await(what, () -> {
+            work(bank);
+            return arrived.getAsBoolean();
+        });
+    }
+
+    private void await(String what, BooleanSupplier arrived) {
+        for (long deadlineMs = steps.nowMs() + PATIENCE_MS; !arrived.getAsBoolean(); SourceWriter.pause()) {
+            if (steps.nowMs() >= deadlineMs) {
+                throw new DemoFailed("The demo waited in vain for " + what + ".");
             }
-            SourceWriter.pause();
         }
-        throw new DemoFailed("The demo waited in vain for " + what + "." + lastError + " The bank "
-                + (bank.alive() ? "is running" : "has exited") + "; last lines of " + bank.log() + ":\n"
-                + ChildJvm.tail(bank.log(), 12));
     }
 }

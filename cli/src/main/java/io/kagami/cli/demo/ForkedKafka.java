@@ -217,24 +217,6 @@ public final class ForkedKafka implements AutoCloseable {
         }
     }
 
-    /**
-     * Starts a program among our resources from its source file, on the jars of this Kafka version.
-     *
-     * @param name of the child and its log
-     */
-    ChildJvm startProgram(String resource, String name, List<String> args) {
-        Path file = options.dir().resolve(resource);
-        try {
-            Files.write(file, KafkaJars.resource(resource));
-        } catch (IOException e) {
-            throw new UncheckedIOException("Cannot write " + file, e);
-        }
-        return ChildJvm.start(
-                name,
-                ChildJvm.java(files.jvmOptions("256m", "-tool"), classPath, file.toString(), args),
-                files.log(name));
-    }
-
     /** Stops every node cleanly, then ZooKeeper. */
     @Override
     public void close() {

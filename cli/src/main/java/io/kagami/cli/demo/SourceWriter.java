@@ -15,6 +15,7 @@ import io.kagami.protocol.client.admin.TopicCalls.NewTopic;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +27,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
+import org.apache.kafka.common.message.AddOffsetsToTxnResponseData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopic;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData.AddPartitionsToTxnTopicCollection;
@@ -37,6 +40,10 @@ import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceDataCollection;
 import org.apache.kafka.common.message.ProduceResponseData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -49,6 +56,7 @@ final class SourceWriter {
     private static final int PRODUCE_MAX = 8;
     private static final int ADD_PARTITIONS_MAX = 3;
     private static final int END_TXN_MAX = 3;
+    private static final int TXN_OFFSETS_MAX = 2;
 
     private static final int IN_FLIGHT_MAX = 8;
     private static final int ATTEMPTS_MAX = 100;
@@ -207,6 +215,51 @@ final class SourceWriter {
                         .orElse(Errors.NONE));
     }
 
+    /** Waits until the group's coordinator serves it. */
+    void awaitGroup(String group) {
+        int coordinator = coordinator(GROUP, group);
+        retry("read the offsets of group " + group, () -> wire.call(
+                        coordinator, GroupOffsetCalls.fetch(group, null, false))
+                .get(group)
+                .error());
+    }
+
+    void commitInTransaction(Producer producer, String group, String topic, Map<Integer, Long> offsets) {
+        AddOffsetsToTxnRequestData add = new AddOffsetsToTxnRequestData()
+                .setTransactionalId(producer.transactionalId())
+                .setProducerId(producer.id())
+                .setProducerEpoch(producer.epoch())
+                .setGroupId(group);
+        retry(
+                "add group " + group + " to a transaction",
+                () -> ask(
+                        producer.coordinator(),
+                        add,
+                        TXN_OFFSETS_MAX,
+                        reply -> Errors.forCode(((AddOffsetsToTxnResponseData) reply.body()).errorCode())));
+        List<TxnOffsetCommitRequestPartition> rows = new ArrayList<>();
+        offsets.forEach((partition, offset) -> rows.add(new TxnOffsetCommitRequestPartition()
+                .setPartitionIndex(partition)
+                .setCommittedOffset(offset)));
+        TxnOffsetCommitRequestData commit = new TxnOffsetCommitRequestData()
+                .setTransactionalId(producer.transactionalId())
+                .setProducerId(producer.id())
+                .setProducerEpoch(producer.epoch())
+                .setGroupId(group)
+                .setTopics(
+                        List.of(new TxnOffsetCommitRequestTopic().setName(topic).setPartitions(rows)));
+        int coordinator = coordinator(GROUP, group);
+        retry(
+                "commit for group " + group,
+                () -> ask(coordinator, commit, TXN_OFFSETS_MAX, reply -> ((TxnOffsetCommitResponseData) reply.body())
+                        .topics().stream()
+                                .flatMap(result -> result.partitions().stream())
+                                .map(result -> Errors.forCode(result.errorCode()))
+                                .filter(error -> error != Errors.NONE)
+                                .findFirst()
+                                .orElse(Errors.NONE)));
+    }
+
     /** Moves the start of a partition's log. */
     void deleteRecords(String topic, int partition, long beforeOffset) {
         TopicPartition key = new TopicPartition(topic, partition);
@@ -222,7 +275,11 @@ final class SourceWriter {
     }
 
     RawLog read(String topic, int partition) {
-        return new RawLog(wire, leaders.get(new TopicPartition(topic, partition)), topic, partition, 0);
+        return read(topic, partition, 0);
+    }
+
+    RawLog read(String topic, int partition, long fromOffset) {
+        return new RawLog(wire, leaders.get(new TopicPartition(topic, partition)), topic, partition, fromOffset);
     }
 
     private int anyBroker() {
