@@ -23,6 +23,7 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -363,19 +364,19 @@ public final class PartitionLeaders {
     }
 
     /** Omits the partitions whose leaders do not respond. It never fails. */
-    public CompletableFuture<Map<MirrorPartition, LogScan>> scan(
-            List<MirrorPartition> partitions, Function<MirrorPartition, LeaderCalls.Scan> scanOf) {
-        return Stages.of(result -> call(
-                partitions,
-                STATUS_TIMEOUT_MS + allowanceMs(),
-                (peer, led) -> peer.scan(led.stream().map(scanOf).toList()),
-                responses -> {
-                    Map<MirrorPartition, LogScan> all = new LinkedHashMap<>();
-                    responses.stream()
-                            .filter(response -> response.failure() == null)
-                            .forEach(response -> all.putAll(response.value()));
-                    result.complete(all);
-                }));
+    public CompletableFuture<List<Map<MirrorPartition, LogScan>>> scan(List<LeaderCalls.Scan> scans) {
+        Map<Integer, List<LeaderCalls.Scan>> byNode = new TreeMap<>();
+        scans.forEach(
+                scan -> byNode.computeIfAbsent(mirror.leadership().leader(scan.partition()), node -> new ArrayList<>())
+                        .add(scan));
+        byNode.remove(Leadership.NONE);
+        List<CompletableFuture<Map<MirrorPartition, LogScan>>> responses = new ArrayList<>();
+        byNode.forEach((node, led) -> responses.add(Stages.of(result -> mirror.onLoop(
+                peers.on(node, LeaderCalls.class, mirrorName, STATUS_TIMEOUT_MS + allowanceMs())
+                        .scan(led),
+                result::complete,
+                failure -> result.complete(Map.of())))));
+        return Tasks.all(responses);
     }
 
     /** One for each partition. It never fails. */

@@ -198,24 +198,21 @@ final class Changelogs {
         return Optional.empty();
     }
 
-    /**
-     * As {@link #verify}, from the last listing, the last fetches and the receipts. It sends nothing to the source.
-     *
-     * @param drain whether the stop removes the lag of its topics
-     * @param consistent whether the stop goes back to a cut, in which its changelogs match the groups' offsets
-     */
-    void recall(
-            Set<String> groups, Start start, boolean drain, boolean consistent, Consumer<Map<String, String>> done) {
+    /** As {@link #verify}, from the last listing, the last fetches and the receipts. It sends nothing to the source. */
+    void recall(Set<String> groups, Start start, GroupsAtStop.Kind kind, Consumer<Map<String, String>> done) {
         Set<String> names = names();
         mirror.topicNames().stream()
                 .filter(topic -> topic.endsWith(SourceCluster.CHANGELOG_SUFFIX))
                 .forEach(names::add);
-        names.removeIf(name -> (consistent && start.stopped().contains(name))
-                || mirror.cluster()
-                        .topic(name)
-                        .filter(topic -> topic.role().isStopped()
-                                && topic.role().lastStop().isConsistent())
-                        .isPresent());
+        if (kind == GroupsAtStop.Kind.CONSISTENT) {
+            // The receipts of one failover can be written in several batches.
+            names.removeIf(name -> start.stopped().contains(name)
+                    || mirror.cluster()
+                            .topic(name)
+                            .filter(topic -> topic.role().isStopped()
+                                    && topic.role().lastStop().isConsistent())
+                            .isPresent());
+        }
         Set<String> others = new HashSet<>(sourceGroups);
         others.addAll(synced.groupsOf(names.isEmpty() ? List.of() : mirror.topicNames()));
         ChangelogOwners owners = new ChangelogOwners(mirror, synced, names, groups, others);
@@ -223,7 +220,8 @@ final class Changelogs {
                 groups,
                 judge(
                                 owners,
-                                (topic, part) -> (drain && start.stopped().contains(topic.name()))
+                                (topic, part) -> (kind == GroupsAtStop.Kind.DRAIN
+                                                && start.stopped().contains(topic.name()))
                                         || (isFetching(part)
                                                 && part.fetch().mirroredEnd()
                                                         >= part.fetch()
@@ -260,7 +258,7 @@ final class Changelogs {
     /** A new coordinator may write the receipts of a changelog and of its group's input together. */
     private Optional<String> recallStopped(LocalTopic topic, Receipt receipt) {
         if (receipt != null) {
-            return lacksRecords(receipt) ? Optional.of(STOPPED_EARLY) : Optional.empty();
+            return receipt.cut() == null && lacksRecords(receipt) ? Optional.of(STOPPED_EARLY) : Optional.empty();
         }
         return !topic.role().isStopped() || topic.role().wasDrained()
                 ? Optional.empty()

@@ -33,7 +33,7 @@ import org.apache.kafka.common.Uuid;
 final class Coverage {
     private static final long POLL_MS = 2_000;
     /** A round visits every partition, so a large mirror combines the frequent syncs that commits trigger. */
-    private static final long PAUSE_MS_PER_PARTITION = 5;
+    private static final long PAUSE_MS_PER_PARTITION = 10;
 
     private static final long PAUSE_MIN_MS = 1_000;
     private static final long PAUSE_MAX_MS = 10_000;

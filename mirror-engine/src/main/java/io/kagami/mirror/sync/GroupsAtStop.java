@@ -21,6 +21,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 
 /** Checks the groups that a stop lets start without an admission by {@link GroupMoves}. Used on the mirror's loop only. */
 public final class GroupsAtStop {
@@ -29,6 +30,15 @@ public final class GroupsAtStop {
      * @param changelogs the warnings about the changelogs of one topic's groups
      */
     public record Findings(List<Notice> warnings, Function<String, List<Notice>> changelogs) {}
+
+    /** What a stop does about the lag of its changelogs. */
+    public enum Kind {
+        /** It removes the lag. */
+        DRAIN,
+        /** It takes the groups back to a cut, which the changelogs match. */
+        CONSISTENT,
+        ORDINARY
+    }
 
     private final MirrorContext mirror;
     private final SourceCluster source;
@@ -91,7 +101,7 @@ public final class GroupsAtStop {
     }
 
     /** It does not need the source, and never fails. */
-    public CompletableFuture<Findings> find(List<String> topics, boolean drain, boolean consistent) {
+    public CompletableFuture<Findings> find(List<String> topics, Kind kind) {
         Set<String> groups = groupsOf(topics);
         Map<String, Arrival> arrivals = moves.arrivals();
         List<Notice> warnings =
@@ -101,18 +111,17 @@ public final class GroupsAtStop {
                         .flatMap(name -> mirror.cluster().topic(name).stream())
                         .anyMatch(topic ->
                                 topic.role().isOrWasForwarded() && !topic.role().wasDrained());
-        return Stages.of(
-                result -> changelogs.recall(groups, moves.startOf(groups, topics), drain, consistent, reasons -> {
-                    warnings.addAll(notices(groups, unlisted, reasons));
-                    result.complete(new Findings(warnings, topic -> {
-                        Set<String> readers = synced.groupsOf(List.of(topic));
-                        arrivals.keySet().stream()
-                                .filter(group -> arrivals.get(group).topics().contains(topic))
-                                .forEach(readers::add);
-                        readers.retainAll(groups);
-                        return notices(readers, unlisted, reasons);
-                    }));
-                }));
+        return Stages.of(result -> changelogs.recall(groups, moves.startOf(groups, topics), kind, reasons -> {
+            warnings.addAll(notices(groups, unlisted, reasons));
+            result.complete(new Findings(warnings, topic -> {
+                Set<String> readers = synced.groupsOf(List.of(topic));
+                arrivals.keySet().stream()
+                        .filter(group -> arrivals.get(group).topics().contains(topic))
+                        .forEach(readers::add);
+                readers.retainAll(groups);
+                return notices(readers, unlisted, reasons);
+            }));
+        }));
     }
 
     private static List<Notice> notices(Set<String> groups, boolean unlisted, Map<String, String> reasons) {
@@ -127,8 +136,8 @@ public final class GroupsAtStop {
     }
 
     /** Returns the warnings of a stop, and keeps them for its receipts. Must be called before the topics are stopped. */
-    public CompletableFuture<List<Notice>> onStop(List<String> topics, boolean drain, boolean consistent) {
-        CompletableFuture<Findings> findings = find(topics, drain, consistent);
+    public CompletableFuture<List<Notice>> onStop(List<String> topics, Kind kind) {
+        CompletableFuture<Findings> findings = find(topics, kind);
         topics.stream().filter(topic -> !isStopped(topic)).forEach(topic -> stops.put(topic, findings));
         return findings.thenApply(Findings::warnings);
     }
@@ -140,15 +149,32 @@ public final class GroupsAtStop {
                 .isPresent();
     }
 
-    /** Completes the {@link #differences} of stopped topics, also of those that an earlier coordinator has stopped. */
-    void prepareReceipts(List<String> topics, Runnable done) {
-        List<String> inherited =
-                topics.stream().filter(topic -> !stops.containsKey(topic)).toList();
-        if (!inherited.isEmpty()) {
-            CompletableFuture<Findings> findings = find(inherited, false, false);
-            inherited.forEach(topic -> stops.put(topic, findings));
+    /** These topics were to go to a cut, and have stopped as in an ordinary failover. */
+    public void onCutMissed(List<String> topics) {
+        findAgain(topics, Kind.ORDINARY);
+    }
+
+    private void findAgain(List<String> topics, Kind kind) {
+        if (!topics.isEmpty()) {
+            CompletableFuture<Findings> findings = find(topics, kind);
+            topics.forEach(topic -> stops.put(topic, findings));
         }
-        Tasks.all(topics.stream().map(stops::get).distinct().toList()).thenRun(done);
+    }
+
+    /** Completes the {@link #differences} of stopped topics, also of those that an earlier coordinator has stopped. */
+    void prepareReceipts(Collection<LocalTopic> topics, Runnable done) {
+        Map<Boolean, List<String>> inherited = topics.stream()
+                .filter(topic -> !stops.containsKey(topic.name()))
+                .collect(Collectors.partitioningBy(
+                        topic -> topic.role().lastStop().isConsistent(),
+                        Collectors.mapping(LocalTopic::name, Collectors.toList())));
+        findAgain(inherited.get(true), Kind.CONSISTENT);
+        findAgain(inherited.get(false), Kind.ORDINARY);
+        Tasks.all(topics.stream()
+                        .map(topic -> stops.get(topic.name()))
+                        .distinct()
+                        .toList())
+                .thenRun(done);
     }
 
     List<Notice> differences(String topic) {

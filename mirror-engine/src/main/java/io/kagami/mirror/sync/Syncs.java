@@ -94,8 +94,7 @@ public final class Syncs {
         this.moves = new GroupMoves(mirror, source, groupSync, synced, changelogs);
         this.groupsAtStop = new GroupsAtStop(mirror, source, synced, moves, changelogs);
         this.receiptOffsets = new ReceiptOffsets(
-                (topics, done) -> groupsAtStop.prepareReceipts(
-                        topics.stream().map(LocalTopic::name).toList(), () -> comparison.compare(topics, done)),
+                (topics, done) -> groupsAtStop.prepareReceipts(topics, () -> comparison.compare(topics, done)),
                 mirror.executor()::post);
         this.clamp = new OffsetClamp(mirror, leaders, synced, covered);
         this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);

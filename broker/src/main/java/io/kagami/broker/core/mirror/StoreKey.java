@@ -40,31 +40,24 @@ public sealed interface StoreKey {
     /** A partition's lag. Like the next key, it is in the shard of the mirror's coordinator. */
     record OfLag(String mirror, Uuid topicId, long incarnation, int partition) implements StoreKey {}
 
-    /** The time base of a mirror's lags. It belongs to no partition. */
-    record OfLagClock(String mirror) implements StoreKey {
+    /** A key that belongs to no partition. */
+    sealed interface OfMirror extends StoreKey {
         @Override
-        public Uuid topicId() {
+        default Uuid topicId() {
             return Uuid.ZERO_UUID;
         }
 
         @Override
-        public int partition() {
+        default int partition() {
             return -1;
         }
     }
 
-    /** A row that the mirror's coordinator keeps for a failover, in its own shard. It belongs to no partition. */
-    record OfFailover(String mirror, int table, String name) implements StoreKey {
-        @Override
-        public Uuid topicId() {
-            return Uuid.ZERO_UUID;
-        }
+    /** The time base of a mirror's lags. */
+    record OfLagClock(String mirror) implements OfMirror {}
 
-        @Override
-        public int partition() {
-            return -1;
-        }
-    }
+    /** A row that the mirror's coordinator keeps for a failover, in its own shard. */
+    record OfFailover(String mirror, int table, String name) implements OfMirror {}
 
     /** Which of {@code shards} partitions has it; stable, durable. All kinds of one partition from one incarnation to the next meet. */
     default int shard(int shards) {

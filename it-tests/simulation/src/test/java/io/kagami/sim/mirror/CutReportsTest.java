@@ -15,6 +15,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
 import io.kagami.sim.source.Transactions;
@@ -155,12 +156,15 @@ class CutReportsTest {
     @Test
     void afterAnOutageTheRefusalNamesWhyTheCutWasLost() {
         simulate(world -> {
-            TransactionalId producer = mirror(world, true);
+            mirror(world, true);
             world.source.log("idle", 0).appendTransactional(8_000);
-            ok(world.operator.pause("paid"));
-            commit(world, producer);
-            world.source.log("paid", 0).trim(world.source.log("paid", 0).end);
-            ok(world.operator.resume("paid"));
+            // The gap has no room for two markers, so the log is emptied.
+            SourceLog paid = world.source.log("paid", 0);
+            List<Long> producers = List.of(8_001L, 8_002L);
+            producers.forEach(paid::appendTransactional);
+            world.run(1_000);
+            producers.forEach(id -> paid.endTransaction(id, false));
+            paid.trim(paid.end - 1);
             world.run(10_000);
             world.source.stopAll();
             world.run(30_000);

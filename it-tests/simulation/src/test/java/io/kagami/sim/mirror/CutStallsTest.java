@@ -5,6 +5,7 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.Transactions;
 import java.util.HashMap;
@@ -56,6 +57,35 @@ class CutStallsTest {
             assertThat(world.operator.receipts())
                     .hasSize(2)
                     .allMatch(receipt -> receipt.cut() == null && receipt.cutMissed());
+        });
+    }
+
+    @Test
+    void theReceiptOfAMissedCutWarnsOfChangelogs() {
+        simulate(1, 3, Map.of("default.replication.factor", "1"), world -> {
+            world.source.create("app-store-changelog", 1);
+            world.source.groups.commit("app", "idle", 0, 0, -1);
+            mirror(world);
+            ok(world.operator.alter("topics.include", "idle,paid,app-store-changelog"));
+            world.run(70_000);
+            ok(world.operator.pause("app-store-changelog"));
+            world.source.log("app-store-changelog", 0).appendBatch(1, 8);
+            world.run(5_000);
+            world.world.nodes().forEach(node -> node.data().slow(100));
+            world.operator.async(() -> world.operator.stop("all", Permit.CONSISTENT));
+            world.await("the stop", () -> world.topic("paid").role().isStopping());
+            world.kill(world.leader("paid", 0), false);
+            world.world.nodes().forEach(node -> node.data().slow(0));
+            world.run(30_000);
+            world.operator.async(() -> world.operator.stop("all", Permit.FORCE));
+            world.await("the other partitions", () -> writable(world) == PARTITIONS - 1);
+            world.restartAll();
+            world.await("the receipt", () -> world.auditor.stores().hasReceipt(world.topic("idle")));
+
+            Receipt receipt =
+                    world.auditor.stores().receipt(world.topic("idle")).orElseThrow();
+            assertThat(receipt.cutMissed()).isTrue();
+            assertThat(receipt.differences()).anyMatch(text -> text.contains("app-store-changelog"));
         });
     }
 

@@ -289,6 +289,9 @@ final class CutKeeper {
 
     /** As {@link #onSuccess}. */
     private long onFailure(Throwable failure) {
+        if (outdated) {
+            return ROUND_MS;
+        }
         if (!(failure instanceof Halt halt)) {
             failed = StatusCode.CUT_FAILED.of(Texts.reason(failure));
             return 2 * roundMs();

@@ -1,22 +1,16 @@
 package io.kagami.mirror.coordinator.cut;
 
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.RowCodec;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.group.GroupRules.There;
-import java.io.ByteArrayOutputStream;
-import java.io.DataOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
-import java.util.function.Function;
-import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.internals.ByteUtils;
@@ -65,10 +59,6 @@ final class CutRows {
         }
     }
 
-    private interface Fields {
-        void write(DataOutputStream out) throws IOException;
-    }
-
     private CutRows() {}
 
     static String topicRow(String topic) {
@@ -86,83 +76,53 @@ final class CutRows {
         return crc.getValue();
     }
 
-    private static ByteBuffer bytes(Fields fields) {
-        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-        try {
-            fields.write(new DataOutputStream(bytes));
-        } catch (IOException e) {
-            throw new UncheckedIOException(e);
-        }
-        return ByteBuffer.wrap(bytes.toByteArray());
-    }
-
-    private static void write(DataOutputStream out, String text) throws IOException {
-        byte[] utf8 = Objects.requireNonNullElse(text, "").getBytes(StandardCharsets.UTF_8);
-        ByteUtils.writeUnsignedVarint(utf8.length, out);
-        out.write(utf8);
-    }
-
-    private static String text(ByteBuffer in) {
-        byte[] utf8 = new byte[ByteUtils.readUnsignedVarint(in)];
-        in.get(utf8);
-        return new String(utf8, StandardCharsets.UTF_8);
-    }
-
-    private static void write(DataOutputStream out, List<Long> numbers) throws IOException {
-        ByteUtils.writeUnsignedVarint(numbers.size(), out);
-        for (long number : numbers) {
-            ByteUtils.writeVarlong(number, out);
-        }
-    }
-
-    private static <T> List<T> list(ByteBuffer in, Function<ByteBuffer, T> element) {
-        return IntStream.range(0, ByteUtils.readUnsignedVarint(in))
-                .mapToObj(i -> element.apply(in))
-                .toList();
-    }
-
     static ByteBuffer bytes(Header header) {
-        return bytes(out -> {
-            out.writeLong(header.atMs());
-            out.writeBoolean(header.counted());
-            write(out, header.groupFilter());
-            out.writeLong(header.checksum());
-            out.writeBoolean(header.applied());
-            write(out, header.problem());
-            write(out, header.groupsUnset());
-        });
+        return RowCodec.encode(out -> out.int64(header.atMs())
+                .flag(header.counted())
+                .text(header.groupFilter())
+                .int64(header.checksum())
+                .flag(header.applied())
+                .text(header.problem())
+                .text(header.groupsUnset()));
     }
 
     static Header header(ByteBuffer row) {
         ByteBuffer in = row.duplicate();
-        return new Header(in.getLong(), in.get() != 0, text(in), in.getLong(), in.get() != 0, text(in), text(in));
+        return new Header(
+                in.getLong(),
+                in.get() != 0,
+                RowCodec.readText(in),
+                in.getLong(),
+                in.get() != 0,
+                RowCodec.readText(in),
+                RowCodec.readText(in));
     }
 
     static ByteBuffer bytes(TopicCut topic) {
-        return bytes(out -> {
-            out.writeLong(topic.topicId().getMostSignificantBits());
-            out.writeLong(topic.topicId().getLeastSignificantBits());
-            out.writeLong(topic.forwardingIndex());
-            ByteUtils.writeUnsignedVarint(topic.partitions().size(), out);
-            for (PartitionCut cut : topic.partitions()) {
-                ByteUtils.writeVarlong(cut.endOffset(), out);
-                ByteUtils.writeVarlong(cut.endOffset() - cut.startOffset(), out);
-                ByteUtils.writeVarlong(cut.endOffset() - cut.stableOffset(), out);
-                write(out, cut.committed());
-                write(out, cut.undecided());
-                Cuts.Cut truncation = cut.lastTruncation();
-                write(out, truncation == null ? List.of() : List.of(truncation.offset(), truncation.atMs()));
-            }
-        });
+        return RowCodec.encode(out -> out.uuid(topic.topicId())
+                .int64(topic.forwardingIndex())
+                .list(topic.partitions(), cut -> write(out, cut)));
+    }
+
+    private static void write(RowCodec out, PartitionCut cut) {
+        Cuts.Cut truncation = cut.lastTruncation();
+        out.varlong(cut.endOffset())
+                .varlong(cut.endOffset() - cut.startOffset())
+                .varlong(cut.endOffset() - cut.stableOffset())
+                .list(cut.committed(), out::varlong)
+                .list(cut.undecided(), out::varlong)
+                .list(
+                        truncation == null ? List.<Long>of() : List.of(truncation.offset(), truncation.atMs()),
+                        out::varlong);
     }
 
     private static PartitionCut partition(ByteBuffer in) {
         long endOffset = ByteUtils.readVarlong(in);
         long startOffset = endOffset - ByteUtils.readVarlong(in);
         long stableOffset = endOffset - ByteUtils.readVarlong(in);
-        List<Long> committed = list(in, ByteUtils::readVarlong);
-        List<Long> undecided = list(in, ByteUtils::readVarlong);
-        List<Long> truncation = list(in, ByteUtils::readVarlong);
+        List<Long> committed = RowCodec.readList(in, ByteUtils::readVarlong);
+        List<Long> undecided = RowCodec.readList(in, ByteUtils::readVarlong);
+        List<Long> truncation = RowCodec.readList(in, ByteUtils::readVarlong);
         return new PartitionCut(
                 startOffset,
                 stableOffset,
@@ -180,7 +140,7 @@ final class CutRows {
                 ByteBuffer in = row.duplicate();
                 topics.put(
                         name.substring(TOPIC.length()),
-                        new TopicCut(new Uuid(in.getLong(), in.getLong()), in.getLong(), list(in, CutRows::partition)));
+                        new TopicCut(RowCodec.readUuid(in), in.getLong(), RowCodec.readList(in, CutRows::partition)));
             }
         });
         return topics;
@@ -190,16 +150,9 @@ final class CutRows {
     static ByteBuffer bytes(GroupOffsets group) {
         return group.offsets().isEmpty() && !group.transactional()
                 ? null
-                : bytes(out -> {
-                    out.writeBoolean(group.transactional());
-                    ByteUtils.writeUnsignedVarint(group.offsets().size(), out);
-                    for (Map.Entry<Integer, There> each : group.offsets().entrySet()) {
-                        ByteUtils.writeVarint(each.getKey(), out);
-                        ByteUtils.writeVarlong(each.getValue().offset(), out);
-                        ByteUtils.writeVarint(each.getValue().leaderEpoch(), out);
-                        write(out, each.getValue().metadata());
-                    }
-                });
+                : RowCodec.encode(out -> out.flag(group.transactional())
+                        .list(group.offsets().entrySet(), each -> out.varlong(each.getKey())
+                                .offset(each.getValue())));
     }
 
     static List<GroupOffsets> groups(Map<String, ByteBuffer> rows) {
@@ -211,9 +164,7 @@ final class CutRows {
                 boolean transactional = in.get() != 0;
                 Map<Integer, There> offsets = new TreeMap<>();
                 for (int left = ByteUtils.readUnsignedVarint(in); left > 0; left--) {
-                    offsets.put(
-                            ByteUtils.readVarint(in),
-                            new There(ByteUtils.readVarlong(in), ByteUtils.readVarint(in), text(in)));
+                    offsets.put(ByteUtils.readVarint(in), RowCodec.readOffset(in));
                 }
                 groups.add(new GroupOffsets(parts[2], parts[1], transactional, offsets));
             }

@@ -29,6 +29,7 @@ import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -69,7 +70,9 @@ final class CutSession {
     private final SourceLogs sourceLogs;
     private final CutTracker tracker;
     private final List<At> logs;
-    private final List<MirrorPartition> partitions;
+    /** The mirror's logs. */
+    private final Map<MirrorPartition, At> partitions = new LinkedHashMap<>();
+
     private final Map<At, Long> piecesFrom = new HashMap<>();
     private final Map<At, Long> offsetsPositions = new LinkedHashMap<>();
     private final Map<At, Long> statePositions = new LinkedHashMap<>();
@@ -89,10 +92,9 @@ final class CutSession {
         this.sourceLogs = new SourceLogs(mirror, source);
         this.logs = Stream.concat(scope.mirroredPartitions().stream(), scope.offsets().all().stream())
                 .toList();
-        this.partitions = scope.topics().stream()
-                .flatMap(topic -> topic.all().stream()
-                        .map(at -> new MirrorPartition(mirror.name(), at.topic(), topic.topicId(), at.partition())))
-                .toList();
+        scope.topics().forEach(topic -> topic.all()
+                .forEach(at -> partitions.put(
+                        new MirrorPartition(mirror.name(), at.topic(), topic.topicId(), at.partition()), at)));
         TopicSelector groups = mirror.config().syncs().groups();
         this.tracker = new CutTracker(
                 logs, at -> mirror.covers(at.topic()) && !scope.gone().contains(at.topic()), groups::matches);
@@ -275,17 +277,13 @@ final class CutSession {
     }
 
     private CompletableFuture<?> scan(BiConsumer<MirrorPartition, Cuts> scanned) {
-        return leaders.scan(
-                        partitions,
-                        id -> new LeaderCalls.Scan(id, tracker.scannedOffset(at(id)), piecesFrom.get(at(id))))
-                .thenAccept(scans -> {
-                    scans.forEach((id, scan) -> scanned.accept(id, scan.truncations()));
-                    scans.forEach((id, scan) -> require(tracker.onScan(at(id), scan)));
-                });
-    }
-
-    private static At at(MirrorPartition id) {
-        return new At(id.topic(), id.partition());
+        List<LeaderCalls.Scan> scans = new ArrayList<>(partitions.size());
+        partitions.forEach(
+                (id, at) -> scans.add(new LeaderCalls.Scan(id, tracker.scannedOffset(at), piecesFrom.get(at))));
+        return leaders.scan(scans).thenAccept(responses -> {
+            responses.forEach(found -> found.forEach((id, scan) -> scanned.accept(id, scan.truncations())));
+            responses.forEach(found -> found.forEach((id, scan) -> require(tracker.onScan(partitions.get(id), scan))));
+        });
     }
 
     private CompletableFuture<?> readOffsets() {

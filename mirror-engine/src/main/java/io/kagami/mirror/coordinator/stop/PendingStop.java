@@ -18,6 +18,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.GroupsAtStop;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.status.Notice;
@@ -108,6 +109,12 @@ public final class PendingStop {
     /** A consistent failover takes all its topics or none, and so does one with an offset gap. */
     void refuse(List<LocalTopic> topics, Notice cause) {
         topics.forEach(topic -> add(TopicResults.invalidState(topic.name(), cause)));
+    }
+
+    GroupsAtStop.Kind kind() {
+        return drains()
+                ? GroupsAtStop.Kind.DRAIN
+                : isConsistent() ? GroupsAtStop.Kind.CONSISTENT : GroupsAtStop.Kind.ORDINARY;
     }
 
     boolean drains() {

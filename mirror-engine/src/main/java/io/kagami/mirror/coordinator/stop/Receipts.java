@@ -218,6 +218,15 @@ public final class Receipts {
         }
     }
 
+    private void noteMissedCuts(List<LocalTopic> topics) {
+        syncs.groupsAtStop()
+                .onCutMissed(topics.stream()
+                        .filter(topic -> topic.role().lastStop().isConsistent()
+                                && cuts.reached(topic, 0).isEmpty())
+                        .map(LocalTopic::name)
+                        .toList());
+    }
+
     /** A receipt is final, so it waits until the ledger can be read. */
     private void request(List<LocalTopic> topics) {
         CompletableFuture<Map<MirrorPartition, OffsetGap>> skipped = gaps.of(topics.stream()
@@ -225,7 +234,9 @@ public final class Receipts {
                 .toList());
         mirror.whenDone(
                 Defects.readWithDamage(mirror, topics, Wait.PATIENTLY)
-                        .thenCombine(cuts.prepareReceipts(topics), (defects, prepared) -> defects)
+                        .thenCombine(
+                                cuts.prepareReceipts(topics).thenRun(() -> noteMissedCuts(topics)),
+                                (defects, prepared) -> defects)
                         .thenCombine(skipped, Findings::new),
                 findings -> request(topics, findings),
                 failure -> {

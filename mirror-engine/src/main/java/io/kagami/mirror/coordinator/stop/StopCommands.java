@@ -274,8 +274,7 @@ public final class StopCommands {
                 .onStop(
                         Stream.concat(topics.stream(), stop.alreadyStopped().stream())
                                 .toList(),
-                        stop.drains(),
-                        stop.isConsistent());
+                        stop.kind());
         if (topics.isEmpty()) {
             await(stop, topics, warnings);
             return CompletableFuture.completedFuture(null);

@@ -77,6 +77,13 @@ final class StopDryRun {
 
     private final Map<MirrorPartition, Long> earlierEnds = new HashMap<>();
 
+    /** @param metadata empty if the source has not responded */
+    private record Facts(
+            Map<SourceKey, EndOffsets.End> ends,
+            Optional<ClusterMetadata> metadata,
+            Map<String, ForwardReport> forwards,
+            StatusSnapshot statuses) {}
+
     StopDryRun(
             MirrorContext mirror,
             SourceCluster source,
@@ -189,58 +196,53 @@ final class StopDryRun {
         reporting = true;
         mirror.cluster().quorumProblem().map(StatusCode.QUORUM_UNAVAILABLE::of).ifPresent(stop.operation()::warn);
         forwards.of(stop.selection().topics())
-                .thenAccept(reports -> leaders.statuses(stop.selection().names(), statuses -> {
-                    List<LocalTopic> topics = stop.admit(statuses);
-                    StatusSnapshot known = receipts.withKnownLag(statuses);
-                    stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
-                    reportUnmirrored(metadata.map(SourceCluster::userTopics).orElse(Set.of()));
-                    DrainRounds rounds = new DrainRounds(mirror, known, reports);
+                .thenAccept(reports -> leaders.statuses(
+                        stop.selection().names(), statuses -> review(new Facts(ends, metadata, reports, statuses))));
+    }
 
-                    List<String> names = topics.stream().map(LocalTopic::name).toList();
-                    ForwardReport.unconfirmed(reports, names).forEach(stop.operation()::warn);
-                    mirror.whenDone(
-                            listed.thenCompose(done -> reviewCut(topics))
-                                    .thenCompose(done -> previewOffsets(topics))
-                                    .thenCompose(done ->
-                                            syncs.groupsAtStop().find(names, stop.drains(), stop.isConsistent())),
-                            findings -> {
-                                if (cut != null && cut.refusal() != null) {
-                                    stop.refuse(topics, cut.refusal());
-                                    stop.finish(List.of());
-                                    return;
-                                }
-                                GapReview gaps = stop.hasOffsetGap()
-                                        ? receipts.gaps()
-                                                .review(
-                                                        topics,
-                                                        statuses,
-                                                        stop.operation()
-                                                                .request()
-                                                                .offsetGap())
-                                        : GapReview.NONE;
-                                if (gaps.refusal() != null) {
-                                    stop.refuse(topics, gaps.refusal());
-                                    stop.finish(List.of());
-                                    return;
-                                }
-                                gaps.warnings().forEach(stop.operation()::warn);
-                                for (LocalTopic topic : topics) {
-                                    ForwardReport forwarded = reports.get(topic.name());
-                                    stop.add(result(
-                                            topic.name(),
-                                            stop.drains()
-                                                    ? delays(round(rounds, topic, metadata, ends), forwarded, findings)
-                                                    : cut == null ? List.of() : List.of(cutForecast(topic)),
-                                            forecast(topic, known, ends, metadata.isPresent()),
-                                            gaps.forecast(topic.name()),
-                                            forwarded));
-                                }
-                                findings.warnings().forEach(stop.operation()::warn);
-                                offsets.warnings().forEach(stop.operation()::warn);
-                                stop.finish(names);
-                            },
-                            stop.operation()::fail);
-                }));
+    private void review(Facts facts) {
+        List<LocalTopic> topics = stop.admit(facts.statuses());
+        List<String> names = topics.stream().map(LocalTopic::name).toList();
+        StatusSnapshot known = receipts.withKnownLag(facts.statuses());
+        stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
+        reportUnmirrored(facts.metadata().map(SourceCluster::userTopics).orElse(Set.of()));
+        ForwardReport.unconfirmed(facts.forwards(), names).forEach(stop.operation()::warn);
+        mirror.whenDone(
+                listed.thenCompose(done -> reviewCut(topics))
+                        .thenCompose(done -> previewOffsets(topics))
+                        .thenCompose(done -> syncs.groupsAtStop().find(names, stop.kind())),
+                findings -> finish(topics, facts, known, findings),
+                stop.operation()::fail);
+    }
+
+    private void finish(List<LocalTopic> topics, Facts facts, StatusSnapshot known, GroupsAtStop.Findings findings) {
+        GapReview gaps = stop.hasOffsetGap()
+                ? receipts.gaps()
+                        .review(
+                                topics,
+                                facts.statuses(),
+                                stop.operation().request().offsetGap())
+                : GapReview.NONE;
+        Notice refusal = cut != null && cut.refusal() != null ? cut.refusal() : gaps.refusal();
+        if (refusal != null) {
+            stop.refuse(topics, refusal);
+            stop.finish(List.of());
+            return;
+        }
+        gaps.warnings().forEach(stop.operation()::warn);
+        DrainRounds rounds = new DrainRounds(mirror, known, facts.forwards());
+        for (LocalTopic topic : topics) {
+            ForwardReport forwarded = facts.forwards().get(topic.name());
+            List<Notice> first = stop.drains()
+                    ? delays(round(rounds, topic, facts.metadata(), facts.ends()), forwarded, findings)
+                    : cut == null ? List.of() : List.of(cutForecast(topic));
+            Notice forecast =
+                    forecast(topic, known, facts.ends(), facts.metadata().isPresent());
+            stop.add(result(topic.name(), first, forecast, gaps.forecast(topic.name()), forwarded));
+        }
+        findings.warnings().forEach(stop.operation()::warn);
+        offsets.warnings().forEach(stop.operation()::warn);
+        stop.finish(topics.stream().map(LocalTopic::name).toList());
     }
 
     private CompletableFuture<?> previewOffsets(List<LocalTopic> topics) {

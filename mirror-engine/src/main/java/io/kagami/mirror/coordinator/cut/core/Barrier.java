@@ -32,13 +32,15 @@ final class Barrier {
         this.number = number;
         this.readAtMs = read.readAtMs();
         this.commits = commits;
-        this.ends = logs.stream()
-                .mapToLong(log -> read.logs().get(log.at()).offset())
-                .toArray();
-        this.brokers = logs.stream()
-                .mapToInt(log -> read.logs().get(log.at()).broker())
-                .toArray();
-        this.sourceStarts = logs.stream().mapToLong(TrackedLog::sourceStart).toArray();
+        this.ends = new long[logs.size()];
+        this.brokers = new int[logs.size()];
+        this.sourceStarts = new long[logs.size()];
+        for (TrackedLog log : logs) {
+            SourceEnds.End end = read.logs().get(log.at());
+            ends[log.index()] = end.offset();
+            brokers[log.index()] = end.broker();
+            sourceStarts[log.index()] = log.sourceStart();
+        }
         this.states = read.states();
         this.plainCommits = plainCommits;
         this.size = CutOffsets.sizeOf(plainCommits.values());

@@ -41,6 +41,9 @@ public final class CutTracker {
     private static final int PLAIN_COMMITS_MAX = 20_000;
 
     private final Map<At, TrackedLog> logs = new LinkedHashMap<>();
+    /** By topic and partition. */
+    private final Map<String, List<TrackedLog>> mirrored = new HashMap<>();
+
     private final Commits commits;
     private final CutOffsets offsets;
     /** Oldest first. The first may be {@link #admitted}, which stays as an anchor. */
@@ -65,6 +68,9 @@ public final class CutTracker {
      */
     public CutTracker(List<At> partitions, Predicate<At> expected, Predicate<String> selected) {
         partitions.forEach(at -> logs.put(at, new TrackedLog(at, logs.size())));
+        logs.values().stream().filter(log -> !log.isOffsetsLog()).forEach(log -> mirrored.computeIfAbsent(
+                        log.at().topic(), topic -> new ArrayList<>())
+                .add(log));
         this.commits = new Commits(logs, expected);
         this.offsets = new CutOffsets(
                 key -> logs.containsKey(key.at()) && !logs.get(key.at()).isOffsetsLog() && selected.test(key.group()));
@@ -328,9 +334,8 @@ public final class CutTracker {
 
     private <T> Map<String, List<T>> byTopic(Function<TrackedLog, T> value) {
         Map<String, List<T>> topics = new TreeMap<>();
-        logs.values().stream().filter(log -> !log.isOffsetsLog()).forEach(log -> topics.computeIfAbsent(
-                        log.at().topic(), topic -> new ArrayList<>())
-                .add(value.apply(log)));
+        mirrored.forEach((topic, partitions) ->
+                topics.put(topic, partitions.stream().map(value).toList()));
         return topics;
     }
 
