@@ -259,6 +259,7 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             // After skipped offsets, the log ends below the fetch offset.
             boolean skips = part.fetchOffset(at.endOffset(), requested.leaderEpoch()) == requested.offset();
             long end = skips ? at.endOffset() : requested.offset();
+            part.recentPieces().onBatches(end, good);
             append = tails.of(part, from.connection(), at)
                     .thenCompose(passed -> mirror.local().appendMirrored(part.id(), end, good));
         }

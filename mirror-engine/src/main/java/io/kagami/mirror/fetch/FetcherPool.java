@@ -119,6 +119,7 @@ final class FetcherPool {
         part.owner().fetchChanged();
         SourceFetcher from = part.assignment().unassign();
         part.compaction().onUnassigned();
+        part.recentPieces().drop();
         TailCheck.drop(part);
         if (from != null) {
             from.remove(part);

@@ -39,6 +39,8 @@ public final class PartitionFetch {
     private final TailCheck.State tail = new TailCheck.State();
     private final CompactionWatch.State compaction = new CompactionWatch.State();
 
+    private final RecentPieces recentPieces = new RecentPieces();
+
     private SourceKey sourceKey;
     private SourceMark mark = SourceMark.NONE;
     private SkippedOffsets skipped = SkippedOffsets.NONE;
@@ -103,6 +105,10 @@ public final class PartitionFetch {
 
     CompactionWatch.State compaction() {
         return compaction;
+    }
+
+    public RecentPieces recentPieces() {
+        return recentPieces;
     }
 
     SourceFetcher fetcher() {

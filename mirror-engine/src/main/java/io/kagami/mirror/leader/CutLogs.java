@@ -7,7 +7,6 @@ import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Origin;
-import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.mirror.core.cut.LogScan;
@@ -21,6 +20,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads this node's logs for the consistent cut. It keeps no state, so a change of leader does not disturb the coordinator. Used on the mirror's loop
+ * Reads this node's logs for the consistent cut. It needs no state, so a change of leader does not disturb the coordinator. Used on the mirror's loop
  * only; the reads run on other threads.
  */
 final class CutLogs {
@@ -42,7 +42,24 @@ final class CutLogs {
     private static final long BYTES_PER_SCAN = 512L << 20;
 
     /** A partition as it was on the loop. */
-    private record Job(Scan scan, LeaderLog log, long sourceStart, LogScan unavailable) {}
+    private record Job(Scan scan, LeaderLog log, long sourceStart, Cuts truncations) {
+        /** Whether records were deleted before they could be scanned. */
+        boolean isSkipped() {
+            return Math.max(scan.piecesFromOffset(), scan.fromOffset())
+                    < log.view().startOffset();
+        }
+
+        LogScan result(PieceScan pieces, long endOffset) {
+            return new LogScan(
+                    endOffset,
+                    pieces.pieces(),
+                    pieces.isSparse() || pieces.endOffset() < endOffset,
+                    isSkipped() || pieces.isPadded(),
+                    log.view().startOffset(),
+                    sourceStart,
+                    truncations);
+        }
+    }
 
     private final LeaderContext mirror;
     private final PartitionRegistry partitions;
@@ -57,38 +74,65 @@ final class CutLogs {
     }
 
     CompletionStage<Map<MirrorPartition, LogScan>> scan(List<Scan> scans) {
-
-        List<Job> jobs = scans.stream()
-                .flatMap(scan -> partitions.find(scan.partition()).map(part -> job(part, scan)).stream())
-                .toList();
-        return CompletableFuture.supplyAsync(() -> run(jobs), mirror.pushes().readers());
+        Map<MirrorPartition, LogScan> results = new LinkedHashMap<>(2 * scans.size());
+        List<Job> reads = new ArrayList<>();
+        int piecesLeft = PIECES_PER_CALL;
+        for (Scan scan : scans) {
+            PartitionLifecycle part = partitions.find(scan.partition()).orElse(null);
+            if (part == null) {
+                continue;
+            }
+            LeaderLog log = isSettled(part) && piecesLeft > 0
+                    ? mirror.local().log(part.id()).orElse(null)
+                    : null;
+            Job job = new Job(scan, log, part.fetch().sourceStart(), truncations(part.id()));
+            PieceScan known = log == null ? null : recall(part, scan, log);
+            results.put(
+                    scan.partition(),
+                    known == null ? LogScan.unavailable(job.truncations()) : job.result(known, log.highWatermark()));
+            if (known != null) {
+                piecesLeft -= known.size();
+            } else if (log != null) {
+                reads.add(job);
+            }
+        }
+        int piecesMax = piecesLeft;
+        return reads.isEmpty()
+                ? CompletableFuture.completedFuture(results)
+                : CompletableFuture.supplyAsync(
+                        () -> read(reads, piecesMax, results), mirror.pushes().readers());
     }
 
     /** A log that no fetcher has may be about to be truncated, although its truncations already say so. */
-    private Job job(PartitionLifecycle part, Scan scan) {
-        PartitionState state = part.state();
-        boolean paused = part.phase() == Phase.PAUSED;
-        boolean settled = paused
-                ? state.origin() == Origin.FETCH
+    private static boolean isSettled(PartitionLifecycle part) {
+        return part.phase() == Phase.PAUSED
+                ? part.state().origin() == Origin.FETCH
                 : part.phase() == Phase.MIRRORING && part.fetch().isAssigned();
-
-        return new Job(
-                scan,
-                settled ? mirror.local().log(part.id()).orElse(null) : null,
-                part.fetch().sourceStart(),
-                LogScan.unavailable(truncations(part.id())));
     }
 
-    private static Map<MirrorPartition, LogScan> run(List<Job> jobs) {
-        Map<MirrorPartition, LogScan> results = new LinkedHashMap<>();
+    /** Null if the log must be read. */
+    private static PieceScan recall(PartitionLifecycle part, Scan scan, LeaderLog log) {
+        long from = scan.fromOffset();
+        PieceScan recent = part.fetch().recentPieces().take(from, log.highWatermark());
+        if (from < Math.max(scan.piecesFromOffset(), log.view().startOffset())) {
+            return null;
+        }
+        return from == log.highWatermark() ? new PieceScan(from, from, 0) : recent;
+    }
+
+    /** Replaces the results of the logs that it can read. */
+    private static Map<MirrorPartition, LogScan> read(
+            List<Job> jobs, int piecesMax, Map<MirrorPartition, LogScan> results) {
         LogHeaders headers = new LogHeaders();
-        int piecesLeft = PIECES_PER_CALL;
+        int piecesLeft = piecesMax;
         for (Job job : jobs) {
-            LogScan result = job.unavailable();
+            if (piecesLeft <= 0) {
+                break;
+            }
             try {
-                if (job.log() != null && piecesLeft > 0) {
-                    result = run(job, headers, piecesLeft);
-                }
+                LogScan result = read(job, headers, piecesLeft);
+                piecesLeft -= result.pieces().size();
+                results.put(job.scan().partition(), result);
             } catch (StaleViewException | StorageFault e) {
                 // The next round repeats the scan. The log reports its own damage, and the cut names a partition that
                 // holds it back.
@@ -97,18 +141,14 @@ final class CutLogs {
                         .setCause(e)
                         .log("Cannot scan the log for the cut");
             }
-            piecesLeft -= result.pieces().size();
-            results.put(job.scan().partition(), result);
         }
         return results;
     }
 
-    private static LogScan run(Job job, LogHeaders headers, int piecesMax) {
+    private static LogScan read(Job job, LogHeaders headers, int piecesMax) {
         LogView view = job.log().view();
         long highWatermark = job.log().highWatermark();
         long piecesFrom = job.scan().piecesFromOffset();
-
-        boolean skipped = Math.max(piecesFrom, job.scan().fromOffset()) < view.startOffset();
         // Whatever the local cleanup.policy says, the source may have compacted the batches that were copied since the
         // first scan.
         long from = job.scan().fromOffset() < 0
@@ -116,15 +156,8 @@ final class CutLogs {
                 : job.scan().fromOffset();
         from = Math.max(from, view.startOffset());
         PieceScan pieces = new PieceScan(from, piecesFrom, piecesMax);
-        long end = skipped ? from : headers.read(view, from, highWatermark, BYTES_PER_SCAN, pieces);
-        return new LogScan(
-                end,
-                pieces.pieces(),
-                pieces.isSparse() || pieces.endOffset() < end,
-                skipped || pieces.isPadded(),
-                view.startOffset(),
-                job.sourceStart(),
-                job.unavailable().truncations());
+        return job.result(
+                pieces, job.isSkipped() ? from : headers.read(view, from, highWatermark, BYTES_PER_SCAN, pieces));
     }
 
     CompletionStage<Map<MirrorPartition, CutPlan>> plan(Map<MirrorPartition, PartitionCut> cuts) {

@@ -15,8 +15,8 @@ import java.util.stream.Stream;
 public final class PieceScan implements HeaderReader {
     private final long piecesFromOffset;
     private final int piecesMax;
-    private final List<Piece> ended = new ArrayList<>();
-    private final Map<Long, Piece> open = new LinkedHashMap<>();
+    private final List<Piece> ended = new ArrayList<>(0);
+    private final Map<Long, Piece> open = new LinkedHashMap<>(2);
     private long endOffset;
     private boolean sparse;
     private boolean padded;
