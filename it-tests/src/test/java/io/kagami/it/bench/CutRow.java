@@ -22,9 +22,11 @@ final class CutRow implements Row {
     static final String GROWTH = "heap growth while paused MiB";
 
     private static final String MIRROR = "bench";
-    private static final Duration WARM_UP = Duration.ofMinutes(5);
-    private static final Duration CPU_WINDOW = Duration.ofMinutes(1);
-    private static final Duration AGE_WINDOW = Duration.ofSeconds(20);
+    /** Code that runs once for each transaction takes this long to be compiled. */
+    private static final Duration WARM_UP = Duration.ofMinutes(10);
+
+    private static final Duration CPU_WINDOW = Duration.ofMinutes(2);
+    private static final Duration AGE_WINDOW = Duration.ofMinutes(1);
     private static final Duration PATIENCE = Duration.ofMinutes(2);
 
     @Override

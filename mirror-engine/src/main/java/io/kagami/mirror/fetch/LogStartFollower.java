@@ -51,6 +51,9 @@ final class LogStartFollower {
             return;
         }
         Position at = local.get();
+        if (part.sourceStart() <= at.startOffset()) {
+            return;
+        }
         if (part.sourceStart() > part.reached(at.endOffset())) {
             return; // a retention gap, which alignment handles
         }
