@@ -20,6 +20,11 @@ public final class CommitTail {
     /** Just below a second, so that every other read of the tail starts a round. */
     private static final long EVERY_MS = 900;
 
+    /** Each group costs a commit on the destination, so many groups are synced less often. */
+    private static final long EVERY_MS_PER_GROUP = 30;
+
+    private static final long EVERY_MS_MAX = 4_900;
+
     /** A group and a topic count as one entry for each 256 characters of the group ID. Beyond this, the tail has a gap. */
     private static final int ENTRIES_MAX = 150_000;
 
@@ -108,7 +113,7 @@ public final class CommitTail {
         running = true;
         sync.triggered(groups, new GroupSync.Trigger(sinceMs, atMs, topics, connections), missed -> {
             running = false;
-            dueAtMs = nowMs + EVERY_MS;
+            dueAtMs = nowMs + Math.max(EVERY_MS, Math.min(EVERY_MS_MAX, EVERY_MS_PER_GROUP * groups.size()));
             if (missed && !closed) {
                 completeRound.run();
             }

@@ -40,8 +40,10 @@ import org.slf4j.LoggerFactory;
 final class CutKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(CutKeeper.class);
     private static final long ROUND_MS = 500;
-    /** A round visits every partition, so it takes two milliseconds for each, up to this time. */
-    private static final long LONG_ROUND_MS = 2_000;
+    /** A round visits every partition, so its time grows with them, up to this one at {@link #LONG_ROUND_PARTITIONS}. */
+    private static final long LONG_ROUND_MS = 2_500;
+
+    private static final int LONG_ROUND_PARTITIONS = 1_000;
     /** A round of a still larger mirror takes a millisecond for this many partitions. */
     private static final int PARTITIONS_PER_MS = 4;
 
@@ -127,7 +129,8 @@ final class CutKeeper {
     }
 
     private long roundMs() {
-        return Math.max(Math.max(ROUND_MS, Math.min(2L * partitions, LONG_ROUND_MS)), partitions / PARTITIONS_PER_MS);
+        long usualMs = LONG_ROUND_MS * Math.min(partitions, LONG_ROUND_PARTITIONS) / LONG_ROUND_PARTITIONS;
+        return Math.max(Math.max(ROUND_MS, usualMs), partitions / PARTITIONS_PER_MS);
     }
 
     private void round() {
@@ -284,7 +287,7 @@ final class CutKeeper {
     /** Returns the time between the start of this round and that of the next. A cut that is nearly current does not wait for a long round. */
     private long onSuccess() {
         roundsBehind = session == null || session.tracker().isCurrent() ? 0 : roundsBehind + 1;
-        return roundsBehind > 0 && roundsBehind <= EARLY_ROUNDS ? Math.max(ROUND_MS, roundMs() / 4) : roundMs();
+        return roundsBehind > 0 && roundsBehind <= EARLY_ROUNDS ? Math.max(ROUND_MS, roundMs() / 5) : roundMs();
     }
 
     /** As {@link #onSuccess}. */
