@@ -246,7 +246,7 @@ final class RetentionGaps {
                         guard.check(
                                 gap.part(),
                                 gap.current(),
-                                () -> announce(gap, () -> pad(gap, endOffset, open)),
+                                () -> announce(gap, endOffset, () -> pad(gap, endOffset, open)),
                                 why -> gap.part().owner().failed(why));
                     }
                 }),
@@ -255,9 +255,9 @@ final class RetentionGaps {
     }
 
     /** After a power loss or an unclean election, the gap can begin below the cut. */
-    private void announce(Gap gap, Runnable then) {
+    private void announce(Gap gap, long endOffset, Runnable then) {
         mirror.onLoop(
-                events.beforeChange(gap.id(), gap.firstMissing()),
+                events.beforePadding(gap.id(), gap.firstMissing(), endOffset),
                 gap.ifCurrent(done -> then.run()),
                 gap.ifCurrent(failure -> gap.retry()
                         .accept("waiting for the mirror's coordinator after a retention gap: "

@@ -369,8 +369,14 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     }
 
     @Override
-    public CompletionStage<Void> beforeChange(MirrorPartition id, long offset) {
-        return cuts.beforeChange(id, offset);
+    public CompletionStage<Void> beforePadding(MirrorPartition id, long startOffset, long endOffset) {
+        return cuts.beforeChange(id, startOffset)
+                .thenCompose(done -> syncs.covered().beforePadding(id, endOffset));
+    }
+
+    @Override
+    public CompletionStage<Void> beforeRepair(MirrorPartition id) {
+        return cuts.beforeChange(id, -1);
     }
 
     @Override

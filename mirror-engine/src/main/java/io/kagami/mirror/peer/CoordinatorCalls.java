@@ -71,10 +71,13 @@ public interface CoordinatorCalls {
     CompletionStage<Void> cutMissed(Notice problem);
 
     /**
-     * The log is about to get batches that the source never had, or has compacted, from the offset on. Completes when no stored cut includes that
-     * offset, and the next cut can only be later than this call. It fails while a failover uses such a cut. Requires format version 8.
+     * The log is about to be padded across a retention gap. Completes when no stored cut includes these offsets, and the next cut can only be later than
+     * this call. It fails while a failover uses such a cut. Requires format version 8, as does the next.
      */
-    CompletionStage<Void> beforeChange(MirrorPartition id, long offset);
+    CompletionStage<Void> beforePadding(MirrorPartition id, long startOffset, long endOffset);
+
+    /** As {@link #beforePadding}, for any offsets that a repair replaces with batches which the source may have compacted. */
+    CompletionStage<Void> beforeRepair(MirrorPartition id);
 
     /** For partitions whose stop skips offsets. It omits those for which no gap is stored. Requires format version 8. */
     CompletionStage<Map<MirrorPartition, OffsetGap>> gapsOf(List<MirrorPartition> partitions);

@@ -126,7 +126,11 @@ public final class LeaderEvents {
         return link.call(TIMEOUT_MS, true, coordinator -> coordinator.cutMissed(problem));
     }
 
-    public CompletionStage<Void> beforeChange(MirrorPartition id, long offset) {
-        return link.call(TIMEOUT_MS, true, coordinator -> coordinator.beforeChange(id, offset));
+    public CompletionStage<Void> beforePadding(MirrorPartition id, long startOffset, long endOffset) {
+        return link.call(TIMEOUT_MS, true, coordinator -> coordinator.beforePadding(id, startOffset, endOffset));
+    }
+
+    public CompletionStage<Void> beforeRepair(MirrorPartition id) {
+        return link.call(TIMEOUT_MS, true, coordinator -> coordinator.beforeRepair(id));
     }
 }

@@ -85,7 +85,7 @@ public final class Inspections {
      * @throws Refused if there is no such mirror
      */
     public CompletionStage<Void> beforeRepair(MirrorPartition id) {
-        return mirrors.running(id.mirror()).beforeChange(id, -1);
+        return mirrors.running(id.mirror()).beforeRepair(id);
     }
 
     /** @throws Refused if there is no such mirror */

@@ -221,11 +221,11 @@ final class Mirror implements MirrorPeers {
         return calls.serve(result -> ranges.read(SourceKey.of(ownTopic(topic), partition), offset, bytes, result));
     }
 
-    /** See {@link CoordinatorCalls#beforeChange}. Thread-safe. */
-    CompletionStage<Void> beforeChange(MirrorPartition id, long offset) {
+    /** See {@link CoordinatorCalls#beforeRepair}. Thread-safe. */
+    CompletionStage<Void> beforeRepair(MirrorPartition id) {
         return calls.serve(result -> {
             if (mirror.config().keepsCut()) {
-                mirror.onLoop(events.beforeChange(id, offset), result::complete, result::completeExceptionally);
+                mirror.onLoop(events.beforeRepair(id), result::complete, result::completeExceptionally);
             } else {
                 result.complete(null);
             }

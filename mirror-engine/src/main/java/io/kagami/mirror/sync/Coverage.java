@@ -136,6 +136,7 @@ final class Coverage {
         mirror.cluster().topicsOf(mirror.name()).forEach(topic -> topics.put(topic.topicId(), topic));
         store.topicIds()
                 .forEach(id -> store.retainOffsets(id, key -> topics.containsKey(id) && synced.get(key) != null));
+        store.retainPaddings(topics.keySet());
         store.retainChoices((id, choice) -> topics.containsKey(id)
                 && (CoveredOffsets.isUnplanned(topics.get(id))
                         || topics.get(id).desiredIndex() == choice.desiredIndex()));

@@ -7,7 +7,9 @@ import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -34,6 +36,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 
 /**
  * Chooses the round to which an unplanned failover sets the synced groups back, and reports where they may skip work nevertheless. It does not need the
@@ -228,7 +231,8 @@ public final class CoveredOffsets {
         long covered = choice.flatMap(chosen -> store.history(key).flatMap(history -> history.at(chosen.round())))
                 .map(There::offset)
                 .orElse(-1L);
-        return last.state() != SyncedOffset.State.GONE && covered < Math.min(last.sourceOffset(), offset);
+        long resumed = Math.max(offset, store.paddingEnd(key.topicId(), key.partition()));
+        return last.state() != SyncedOffset.State.GONE && covered < Math.min(last.sourceOffset(), resumed);
     }
 
     private static Stream<Notice> leftOut(StopChoice choice) {
@@ -263,6 +267,15 @@ public final class CoveredOffsets {
 
     private Optional<StopChoice> choice(LocalTopic topic) {
         return store.choice(topic.topicId()).filter(any -> isUnplanned(topic));
+    }
+
+    /** A group that resumes below this offset skips the records of a retention gap, as if the log started there. */
+    public CompletableFuture<Void> beforePadding(MirrorPartition id, long endOffset) {
+        return store.putPaddingEnd(id.topicId(), id.partition(), endOffset).thenAccept(stored -> {
+            if (!stored) {
+                throw new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), "the coordinator cannot store the gap");
+            }
+        });
     }
 
     /** Makes up for choices that were not stored, and names the partitions that have lost records since theirs. It never fails. */

@@ -13,11 +13,12 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
-/** The names and bytes of the rows in a {@link CoveredStore}: one for each round, for each group and topic, and for each topic that has failed over. */
+/** The names and bytes of the rows in a {@link CoveredStore}: one for each round, for each group and topic, and for each topic that has padding or has failed over. */
 final class CoveredRows {
     static final String ROUND = "r/";
     static final String GROUP = "g/";
     static final String CHOICE = "s/";
+    static final String PADDING = "p/";
 
     private CoveredRows() {}
 
@@ -97,5 +98,18 @@ final class CoveredRows {
                 in.getLong(),
                 RowCodec.readText(in),
                 RowCodec.readList(in, ByteUtils::readVarlong));
+    }
+
+    static ByteBuffer paddingBytes(Map<Integer, Long> ends) {
+        return RowCodec.encode(out ->
+                out.list(ends.entrySet(), end -> out.unsigned(end.getKey()).varlong(end.getValue())));
+    }
+
+    static Map<Integer, Long> paddingEnds(ByteBuffer in) {
+        Map<Integer, Long> ends = new TreeMap<>();
+        for (int left = ByteUtils.readUnsignedVarint(in); left > 0; left--) {
+            ends.put(ByteUtils.readUnsignedVarint(in), ByteUtils.readVarlong(in));
+        }
+        return ends;
     }
 }

@@ -64,6 +64,10 @@ final class CoveredStore {
     private final Flow.Gate turns;
     private final Map<Uuid, Map<String, Map<Integer, OffsetHistory>>> histories = new HashMap<>();
     private final Map<Uuid, StopChoice> choices = new HashMap<>();
+    /** By topic and partition, where the last padded retention gap ends. */
+    private final Map<Uuid, Map<Integer, Long>> paddingEnds = new HashMap<>();
+
+    private final Set<Uuid> changedPaddings = new LinkedHashSet<>();
     private final Set<Row> changedRows = new LinkedHashSet<>();
     private final Set<Uuid> changedChoices = new LinkedHashSet<>();
     /** A null value is a round whose write has failed. */
@@ -91,6 +95,8 @@ final class CoveredStore {
                 StopChoice choice = CoveredRows.choice(value);
                 choices.put(Uuid.fromString(parts[1]), choice);
                 lastId = Math.max(lastId, choice.round());
+            } else if (name.startsWith(CoveredRows.PADDING)) {
+                paddingEnds.put(Uuid.fromString(parts[1]), CoveredRows.paddingEnds(value));
             } else if (name.startsWith(CoveredRows.GROUP)) {
                 Map<Integer, OffsetHistory> partitions = CoveredRows.histories(value);
                 ofTopic(Uuid.fromString(parts[1])).put(LongNames.share(parts[2]), partitions);
@@ -222,6 +228,23 @@ final class CoveredStore {
         });
     }
 
+    /** 0 if the partition has had no padding. */
+    long paddingEnd(Uuid topicId, int partition) {
+        return paddingEnds.getOrDefault(topicId, Map.of()).getOrDefault(partition, 0L);
+    }
+
+    /** Completes with whether it is stored. */
+    CompletableFuture<Boolean> putPaddingEnd(Uuid topicId, int partition, long offset) {
+        paddingEnds.computeIfAbsent(topicId, any -> new TreeMap<>()).put(partition, offset);
+        changedPaddings.add(topicId);
+        return flush().thenApply(done -> !failing);
+    }
+
+    void retainPaddings(Set<Uuid> topicIds) {
+        paddingEnds.keySet().stream().filter(id -> !topicIds.contains(id)).forEach(changedPaddings::add);
+        paddingEnds.keySet().retainAll(topicIds);
+    }
+
     /** Writes what has changed. It also completes after a failure, which the next call makes up for. */
     CompletableFuture<Void> flush() {
         return turns.run(() -> {
@@ -257,6 +280,13 @@ final class CoveredStore {
                     () -> changedChoices.add(topicId)));
         }
         changedChoices.clear();
+        for (Uuid topicId : changedPaddings) {
+            writes.add(new Write(
+                    CoveredRows.PADDING + topicId,
+                    () -> paddingEnds.containsKey(topicId) ? CoveredRows.paddingBytes(paddingEnds.get(topicId)) : null,
+                    () -> changedPaddings.add(topicId)));
+        }
+        changedPaddings.clear();
         return writes;
     }
 

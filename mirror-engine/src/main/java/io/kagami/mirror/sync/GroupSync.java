@@ -481,9 +481,15 @@ final class GroupSync {
                                 .ifPresent(log -> toStore.put(
                                         item.key(), judge(item, standings, log).before()));
                     }
+                    // Without its row, a failover would take the offset for the group's own, and not set it back.
+                    Consumer<Throwable> failed = failure -> {
+                        notStored(failure);
+                        items.removeIf(item -> toStore.containsKey(item.key())
+                                && !toStore.get(item.key()).equals(synced.get(item.key())));
+                    };
                     synced.store(
                             toStore,
-                            this::notStored,
+                            failed,
                             () -> readStatuses(
                                     items, current -> commit(items, standings, current, requestedAtMs, next)));
                 });

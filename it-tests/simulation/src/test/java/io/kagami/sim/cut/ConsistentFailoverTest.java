@@ -421,6 +421,22 @@ class ConsistentFailoverTest {
     }
 
     @Test
+    void anOrdinaryFailoverNamesTheGroupThatSkipsAPaddedGap() {
+        simulate(() -> {
+            startWithCut();
+            purgeUnmirroredRecords();
+            world.source.stopAll();
+            world.crash(false);
+            world.run(5_000);
+            Operator.ok(world.operator.stop(ALL));
+            assertThat(world.operator.receipts())
+                    .filteredOn(receipt -> receipt.topic().equals(Pipelines.REPARTITION))
+                    .singleElement()
+                    .satisfies(receipt -> assertThat(receipt.maySkip()).contains(StatusCode.GROUPS_NOT_COVERED.name()));
+        });
+    }
+
+    @Test
     void theCutAndTheLogStartPassAPurgeOnceTheMirrorHasCaughtUp() {
         simulate(() -> {
             startWithCut();

@@ -210,13 +210,15 @@ public final class CutAudit {
                 .forEach(receipt -> judgeCoverage(stop, receipt, verdicts));
     }
 
+    /** A cut excuses only the gaps that the group has passed. After any other stop, the work that the group skips in a gap needs a warning. */
     private Snapshot afterPurges(Stop stop, TopicPartition partition, Snapshot snapshot) {
         Snapshot result = snapshot;
         Receipt receipt = stop.receipts.get(partition.topic());
         for (LedgerEntry entry : world.auditor.stores().ledger(receipt.topicId(), partition.partition())) {
             if (entry.kind() == LedgerEntry.Kind.RETENTION_GAP
-                    && partition.topic().equals(Pipelines.REPARTITION)) {
-                result = result.afterPurge(Pipelines.COUNTER, entry.lastOffset() + 1);
+                    && partition.topic().equals(Pipelines.REPARTITION)
+                    && (stop.claim().isEmpty() || snapshot.position(Pipelines.COUNTER) > entry.lastOffset())) {
+                result = result.afterPurge(entry.lastOffset() + 1);
             }
         }
         return result;

@@ -89,10 +89,10 @@ record Snapshot(long startOffset, List<Record> visible, Map<String, Long> offset
     /**
      * The log start follows the source's some time after the cut, so the remains of the records before a retention gap can still be there.
      *
-     * @param endOffset of the gap; it counts as the log start if the group has passed it
+     * @param endOffset of the gap, which then counts as the log start
      */
-    Snapshot afterPurge(String group, long endOffset) {
-        return endOffset > startOffset && position(group) >= endOffset
+    Snapshot afterPurge(long endOffset) {
+        return endOffset > startOffset
                 ? new Snapshot(
                         endOffset,
                         visible.stream()

@@ -12,9 +12,11 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;
+import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.source.SourceLog;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -257,6 +259,23 @@ class CoveredOffsetsTest {
             ok(world.operator.stop("all"));
             assertThat(offset("app")).isEqualTo(20);
             assertThat(Stops.receipts(world, "tin").get(1).maySkip()).isEmpty();
+        });
+    }
+
+    @Test
+    void anOffsetWhoseRowWasNotStoredIsNotTakenForTheGroupsOwn() {
+        simulate(1, () -> {
+            outputLags();
+            commit("app", 25);
+            AtomicBoolean due = new AtomicBoolean(true);
+            world.world.node(1).data().fail(call -> call == DiskCall.WRITE && due.getAndSet(false));
+            world.await("the failed write", () -> !due.get());
+            world.run(100);
+            world.source.stopAll();
+            world.run(10_000);
+
+            failOver("all");
+            assertThat(offset("app")).isEqualTo(5);
         });
     }
 }

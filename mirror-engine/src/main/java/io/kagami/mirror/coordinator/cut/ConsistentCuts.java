@@ -259,7 +259,7 @@ public final class ConsistentCuts {
         return stored.update(header -> isInUse() ? header.missed(problem.cause()) : header);
     }
 
-    /** See {@link CoordinatorCalls#beforeChange}. */
+    /** The log is about to differ from the source's from this offset on. See {@link CoordinatorCalls#beforePadding}. */
     public CompletionStage<Void> beforeChange(MirrorPartition id, long offset) {
         return keeper.beforeChange(id, offset);
     }
