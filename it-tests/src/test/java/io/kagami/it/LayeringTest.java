@@ -418,7 +418,8 @@ class LayeringTest {
     /** The broker's calls between its own nodes are exempt. So are fetches and ordered writes, which keep their own connections. */
     @Test
     void eachAdminRequestToAnotherClusterIsBuiltInOneClass() {
-        String notAdmin = "(ApiVersions|Sasl.*|Fetch|Produce|AddPartitionsToTxn|EndTxn|WriteTxnMarkers)RequestData";
+        String notAdmin =
+                "(ApiVersions|Sasl.*|Fetch|Produce|AddPartitionsToTxn|AddOffsetsToTxn|TxnOffsetCommit|EndTxn|WriteTxnMarkers)RequestData";
         Map<String, Set<String>> builders = new TreeMap<>();
         MAIN.stream()
                 .filter(c -> !inside(c, "io.kagami.broker"))

@@ -1,6 +1,5 @@
 package io.kagami.mirror.sync;
 
-import io.kagami.mirror.core.RowCodec;
 import io.kagami.mirror.sync.core.OffsetHistory;
 import io.kagami.mirror.sync.core.Shortfall;
 import io.kagami.mirror.sync.core.StopChoice;

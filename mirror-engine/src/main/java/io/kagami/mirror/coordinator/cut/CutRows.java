@@ -1,10 +1,10 @@
 package io.kagami.mirror.coordinator.cut;
 
 import io.kagami.mirror.core.Cuts;
-import io.kagami.mirror.core.RowCodec;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.sync.RowCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

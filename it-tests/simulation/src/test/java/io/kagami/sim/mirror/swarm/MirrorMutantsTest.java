@@ -207,7 +207,7 @@ class MirrorMutantsTest extends MutantSuite {
                     never("mirror/fetch/LogStartFollower", "part.sourceStart() > part.reached(at.endOffset())"),
                     edit(
                             "mirror/fetch/LogStartFollower",
-                            "Math.min(Math.min(part.sourceStart(), heldOffset(part)), at.endOffset())",
+                            "Math.min(Math.min(part.sourceStart(), part.heldOffset()), at.endOffset())",
                             "part.sourceStart()")),
             mutant(
                     "a raise can lower the leader epoch",

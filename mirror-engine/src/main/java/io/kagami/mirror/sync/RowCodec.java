@@ -1,4 +1,4 @@
-package io.kagami.mirror.core;
+package io.kagami.mirror.sync;
 
 import io.kagami.mirror.core.group.GroupRules.There;
 import java.nio.ByteBuffer;
