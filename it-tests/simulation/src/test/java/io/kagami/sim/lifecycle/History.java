@@ -3,6 +3,7 @@ package io.kagami.sim.lifecycle;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.align.LedgerEntry;
@@ -184,6 +185,7 @@ final class History {
                 world.require(
                         !DIFFERING.contains(entry.kind())
                                 || hasDiverged(new TopicPartition(entry.topic(), entry.partition()))
+                                || holdsLocalWrites(entry)
                                 || world.mix.faults().contains(Fault.CORRUPTION),
                         Invariant.NO_FALSE_DAMAGE,
                         () -> "Nothing has damaged the copy, but the ledger gets " + entry);
@@ -206,6 +208,12 @@ final class History {
                 }
             }
         }
+    }
+
+    /** A start that may not truncate leaves what was written since the failover, which a verification rightly finds to differ. */
+    private boolean holdsLocalWrites(LedgerEntry entry) {
+        PartitionState state = world.mirror.state(entry.topic(), entry.partition());
+        return state != null && Lifecycle.mayHaveForeignRecords(state) && stops.containsKey(entry.topic());
     }
 
     private void noteCopied(TopicImage topic, TopicPartition partition) {
