@@ -9,6 +9,7 @@ import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.charset.StandardCharsets;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -32,6 +33,7 @@ final class Bank {
     private static final int INFLATED_BYTES_MAX = 1 << 20;
 
     private final Wire cluster;
+    private final InstantSource clock;
     private final SourceWriter writer;
     private final Producer producer;
     private final Random random = new Random();
@@ -40,7 +42,8 @@ final class Bank {
     private long nextId;
 
     /** The topics must exist. */
-    Bank(Wire cluster) {
+    Bank(Wire cluster, InstantSource clock) {
+        this.clock = clock;
         this.cluster = cluster;
         this.writer = new SourceWriter(cluster);
         Books.TOPICS.forEach(writer::findLeaders);
@@ -116,7 +119,7 @@ final class Bank {
                                 .transactional();
                     }
                     some.forEach(entry -> batch.append(
-                            System.currentTimeMillis(),
+                            clock.millis(),
                             account(entry).getBytes(StandardCharsets.UTF_8),
                             entry.getBytes(StandardCharsets.UTF_8)));
                     writer.produce(topic, partition, batch.build(), transactional);

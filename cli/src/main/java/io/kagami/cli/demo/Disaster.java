@@ -10,6 +10,7 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.time.InstantSource;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -45,7 +46,7 @@ final class Disaster {
         steps.begin("Starting a bank on the source");
         SourceWriter writer = new SourceWriter(source);
         Books.TOPICS.forEach(topic -> writer.create(topic, Bank.PARTITIONS, Map.of()));
-        Bank bank = new Bank(source);
+        Bank bank = new Bank(source, InstantSource.system());
         work(bank);
         steps.done("Started a bank that books each transfer's debit and credit in one transaction");
         mirror(bank, security);
@@ -110,7 +111,7 @@ final class Disaster {
         steps.begin("Starting the same bank on Kagami");
         int before = count(Books.CREDITS);
         int transfers = count(Books.TRANSFERS);
-        new Bank(destination).book();
+        new Bank(destination, InstantSource.system()).book();
         // The markers of a transaction follow its commit.
         await("the last entries", () -> Math.min(count(Books.DEBITS), count(Books.CREDITS)) >= transfers);
         steps.done("Continued the bank on Kagami, where it booked " + Numbers.count(count(Books.CREDITS) - before)
