@@ -1,13 +1,10 @@
 package io.kagami.cli.demo;
 
 import io.kagami.cli.demo.SourceWriter.Producer;
-import io.kagami.cli.wire.Groups;
 import io.kagami.cli.wire.Offsets;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.records.BatchBuilder;
-import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
-import io.kagami.protocol.records.RecordBatches;
 import java.nio.charset.StandardCharsets;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -30,7 +27,6 @@ final class Bank {
     private static final List<Integer> ALL =
             IntStream.range(0, PARTITIONS).boxed().toList();
     private static final int ACCOUNTS = 100;
-    private static final int INFLATED_BYTES_MAX = 1 << 20;
 
     private final Wire cluster;
     private final InstantSource clock;
@@ -48,10 +44,11 @@ final class Bank {
         this.writer = new SourceWriter(cluster);
         Books.TOPICS.forEach(writer::findLeaders);
         this.producer = writer.initProducer(NAME);
-        writer.awaitGroup(NAME);
-        new Groups(cluster)
-                .committed(NAME)
-                .forEach((partition, offset) -> positions.put(partition.partition(), offset));
+        writer.committed(NAME)
+                .forEach(row -> positions.put(
+                        row.partition().partition(),
+                        cluster.value(row.result(), "Cannot read the offset of " + row.partition())
+                                .offset()));
     }
 
     /** Orders transfers, as the bank's customers do. */
@@ -90,18 +87,8 @@ final class Bank {
         new Offsets(cluster).ends(cluster.metadata(List.of(Books.TRANSFERS))).forEach((partition, end) -> {
             long position = positions.getOrDefault(partition.partition(), 0L);
             RawLog log = writer.read(Books.TRANSFERS, partition.partition(), position);
-            while (position < end) {
-                BatchView batch = RecordBatches.of(log.require()).get(0);
-                if (!batch.control()) {
-                    batch.forEach(
-                            INFLATED_BYTES_MAX,
-                            record -> transfers.add(StandardCharsets.UTF_8
-                                    .decode(record.value())
-                                    .toString()));
-                }
-                position = batch.lastOffset() + 1;
-            }
-            positions.put(partition.partition(), position);
+            transfers.addAll(VisibleRecords.values(log, position, end));
+            positions.put(partition.partition(), end);
         });
         return transfers;
     }

@@ -166,7 +166,7 @@ final class Disaster {
     private void await(String what, BooleanSupplier arrived) {
         for (long deadlineMs = steps.nowMs() + PATIENCE_MS; !arrived.getAsBoolean(); SourceWriter.pause()) {
             if (steps.nowMs() >= deadlineMs) {
-                throw new DemoFailed("The demo waited in vain for " + what + ".");
+                throw new DemoFailed("The demo timed out waiting for " + what + ".");
             }
         }
     }

@@ -64,16 +64,6 @@ final class RawLog {
         return batch;
     }
 
-    /** The next batch, which must exist. */
-    ByteBuffer require() {
-        ByteBuffer batch = next();
-        if (batch == null) {
-            throw new DemoFailed(
-                    "The log of " + this + " at " + wire.address() + " ends early, at offset " + nextOffset);
-        }
-        return batch;
-    }
-
     static long baseOffset(ByteBuffer batch) {
         return batch.getLong(batch.position());
     }

@@ -178,9 +178,7 @@ final class SourceWriter {
                     return answer.resultsByTopicV3AndBelow().stream()
                             .flatMap(result -> result.resultsByPartition().stream())
                             .map(result -> Errors.forCode(result.partitionErrorCode()))
-                            .filter(error -> error != Errors.NONE)
-                            .findFirst()
-                            .orElse(Errors.NONE);
+                            .reduce(Errors.NONE, SourceWriter::firstError);
                 }));
     }
 
@@ -210,18 +208,23 @@ final class SourceWriter {
                 "commit for group " + group,
                 () -> wire.call(coordinator, GroupOffsetCalls.commit(group, rows)).values().stream()
                         .map(Result::error)
-                        .filter(error -> error != Errors.NONE)
-                        .findFirst()
-                        .orElse(Errors.NONE));
+                        .reduce(Errors.NONE, SourceWriter::firstError));
     }
 
     /** Waits until the group's coordinator serves it. */
-    void awaitGroup(String group) {
+    List<GroupOffsetCalls.Fetched> committed(String group) {
         int coordinator = coordinator(GROUP, group);
-        retry("read the offsets of group " + group, () -> wire.call(
-                        coordinator, GroupOffsetCalls.fetch(group, null, false))
-                .get(group)
-                .error());
+        List<GroupOffsetCalls.Fetched> offsets = new ArrayList<>();
+        retry("read the offsets of group " + group, () -> {
+            Result<List<GroupOffsetCalls.Fetched>> result = wire.call(
+                            coordinator, GroupOffsetCalls.fetch(group, null, false))
+                    .get(group);
+            if (result.ok()) {
+                offsets.addAll(result.value());
+            }
+            return result.error();
+        });
+        return offsets;
     }
 
     void commitInTransaction(Producer producer, String group, String topic, Map<Integer, Long> offsets) {
@@ -255,9 +258,7 @@ final class SourceWriter {
                         .topics().stream()
                                 .flatMap(result -> result.partitions().stream())
                                 .map(result -> Errors.forCode(result.errorCode()))
-                                .filter(error -> error != Errors.NONE)
-                                .findFirst()
-                                .orElse(Errors.NONE)));
+                                .reduce(Errors.NONE, SourceWriter::firstError)));
     }
 
     /** Moves the start of a partition's log. */
@@ -298,6 +299,10 @@ final class SourceWriter {
             }
         });
         return node[0].id();
+    }
+
+    private static Errors firstError(Errors earlier, Errors later) {
+        return earlier == Errors.NONE ? later : earlier;
     }
 
     private <T> T ask(int node, ApiMessage request, int versionMax, Function<Reply, T> read) {

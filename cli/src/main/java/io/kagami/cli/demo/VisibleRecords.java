@@ -55,14 +55,17 @@ record VisibleRecords(long count, long endOffset, String digest) {
         metadata.topics().get(topic).partitions().forEach(each -> {
             RawLog log = new RawLog(cluster, each.leader(), topic, each.partition(), 0);
             long end = end(cluster, ends, new TopicPartition(topic, each.partition()));
-            committed(log::next, 0, end)
-                    .forEach(batch -> batch.forEach(
-                            INFLATED_BYTES_MAX,
-                            record -> values.add(StandardCharsets.UTF_8
-                                    .decode(record.value())
-                                    .toString())));
+            values.addAll(values(log, 0, end));
         });
         return values;
+    }
+
+    /** The visible values between two batch boundaries, as text. */
+    static List<String> values(RawLog log, long fromOffset, long endOffset) {
+        return committed(log::next, fromOffset, endOffset).stream()
+                .flatMap(batch -> batch.records(INFLATED_BYTES_MAX).stream())
+                .map(record -> StandardCharsets.UTF_8.decode(record.value()).toString())
+                .toList();
     }
 
     private static long end(Wire cluster, Map<TopicPartition, Long> ends, TopicPartition partition) {

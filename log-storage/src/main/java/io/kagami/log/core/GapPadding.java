@@ -10,7 +10,6 @@ import java.util.List;
  */
 public final class GapPadding {
     private static final int TAG = -0x4B474D47;
-    private static final int OFFSETS_PER_BATCH = 1 << 30;
 
     private GapPadding() {}
 
@@ -30,7 +29,7 @@ public final class GapPadding {
             batches.add(Placeholders.marker(offset++, leaderEpoch, producer, ControlRecord.ABORT, TAG));
         }
         while (offset < endOffset) {
-            long next = offset + Math.min(endOffset - offset, OFFSETS_PER_BATCH);
+            long next = Placeholders.endOfOne(offset, endOffset);
             batches.add(Placeholders.empty(offset, next, leaderEpoch, TAG));
             offset = next;
         }

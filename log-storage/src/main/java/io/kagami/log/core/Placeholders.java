@@ -11,7 +11,14 @@ public final class Placeholders {
     private static final int BASE_SEQUENCE = 53;
     private static final int CONTROL_TYPE = BatchHeader.V2_HEADER + 7;
 
+    private static final int OFFSETS_PER_BATCH = 1 << 30;
+
     private Placeholders() {}
+
+    /** How far one empty batch reaches into a range of offsets. */
+    public static long endOfOne(long startOffset, long endOffset) {
+        return startOffset + Math.min(endOffset - startOffset, OFFSETS_PER_BATCH);
+    }
 
     public static boolean is(ByteBuffer header, int at) {
         return hasTag(header, at, TAG);

@@ -20,7 +20,6 @@ import java.util.Map;
 
 /** Stages one segment again: its intact batches, what donors have of the others, and placeholders for the rest. Used once. */
 public final class Patch implements Refill.Sink {
-    private static final int PLACEHOLDER_OFFSETS_MAX = 1 << 30;
 
     private final Staging staging;
     private final EpochHistory epochs;
@@ -106,7 +105,7 @@ public final class Patch implements Refill.Sink {
             }
         }
         while (offset < endOffset) {
-            long end = offset + Math.min(endOffset - offset, PLACEHOLDER_OFFSETS_MAX);
+            long end = Placeholders.endOfOne(offset, endOffset);
             for (EpochHistory.Entry epoch : epochs.entries()) {
                 end = epoch.startOffset() > offset ? Math.min(end, epoch.startOffset()) : end;
             }

@@ -289,7 +289,9 @@ final class RetentionGaps {
                             } else {
                                 gap.retry()
                                         .accept("the destination log cannot be continued after a retention gap: "
-                                                + outcome.result());
+                                                + (outcome.result() == Result.NO_SPACE
+                                                        ? "a disk is full"
+                                                        : "its leader or its end offset has changed"));
                             }
                         }),
                         gap.ifCurrent(failure -> TruncationPlanner.fail(gap.part(), failure))));

@@ -370,13 +370,13 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<Void> beforePadding(MirrorPartition id, long startOffset, long endOffset) {
-        return cuts.beforeChange(id, startOffset)
+        return cuts.beforePadding(id, startOffset)
                 .thenCompose(done -> syncs.covered().beforePadding(id, endOffset));
     }
 
     @Override
     public CompletionStage<Void> beforeRepair(MirrorPartition id) {
-        return cuts.beforeChange(id, -1);
+        return cuts.beforeRepair(id);
     }
 
     @Override

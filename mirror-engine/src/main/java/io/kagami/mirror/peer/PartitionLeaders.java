@@ -23,7 +23,6 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
 import io.kagami.mirror.status.TruncationPreview;
-import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -268,9 +267,15 @@ public final class PartitionLeaders {
             then.run();
             return;
         }
+        callBrokers(FLUSH_TIMEOUT_MS, peer -> peer.flush(topics), responses -> then.run());
+    }
+
+    /** Reaches this broker and all other active ones. */
+    private <T> void callBrokers(
+            long timeoutMs, Function<LeaderCalls, CompletionStage<T>> request, Consumer<List<Response<T>>> then) {
         List<Integer> nodes = new ArrayList<>(mirror.leadership().otherBrokers());
         nodes.add(mirror.leadership().self());
-        call(List.of(), nodes, FLUSH_TIMEOUT_MS, (peer, led) -> peer.flush(topics), responses -> then.run());
+        call(List.of(), nodes, timeoutMs, (peer, led) -> request.apply(peer), then);
     }
 
     /** By node, how far its wall clock is ahead of this node's, rounded down. It omits the brokers that do not respond. */
@@ -304,24 +309,16 @@ public final class PartitionLeaders {
 
     /** Sends a request to all brokers, and ignores failures. It only hastens what a node also does when its metadata changes. */
     public void broadcast(Function<LeaderCalls, CompletionStage<Void>> request, Runnable then) {
-        call(
-                partitionsOf(mirror.topicNames()),
-                mirror.leadership().otherBrokers(),
-                STATUS_TIMEOUT_MS,
-                (peer, led) -> request.apply(peer),
-                responses -> then.run());
+        callBrokers(STATUS_TIMEOUT_MS, request, responses -> then.run());
     }
 
     /** Sends a request to this broker and all other active ones, and fails if one of them does. */
     public CompletableFuture<Void> callAll(Function<LeaderCalls, CompletionStage<Void>> request) {
-        List<Integer> nodes = new ArrayList<>(mirror.leadership().otherBrokers());
-        nodes.add(mirror.leadership().self());
-        return Stages.of(result -> call(
-                List.of(), nodes, STATUS_TIMEOUT_MS, (peer, led) -> request.apply(peer), responses -> responses.stream()
-                        .map(Response::failure)
-                        .filter(Objects::nonNull)
-                        .findFirst()
-                        .ifPresentOrElse(result::completeExceptionally, () -> result.complete(null))));
+        return Stages.of(result -> callBrokers(STATUS_TIMEOUT_MS, request, responses -> responses.stream()
+                .map(Response::failure)
+                .filter(Objects::nonNull)
+                .findFirst()
+                .ifPresentOrElse(result::completeExceptionally, () -> result.complete(null))));
     }
 
     /** The leader on this node, which shares the coordinator's metadata of the source. */
@@ -365,18 +362,16 @@ public final class PartitionLeaders {
 
     /** Omits the partitions whose leaders do not respond. It never fails. */
     public CompletableFuture<List<Map<MirrorPartition, LogScan>>> scan(List<LeaderCalls.Scan> scans) {
-        Map<Integer, List<LeaderCalls.Scan>> byNode = new TreeMap<>();
-        scans.forEach(
-                scan -> byNode.computeIfAbsent(mirror.leadership().leader(scan.partition()), node -> new ArrayList<>())
-                        .add(scan));
-        byNode.remove(Leadership.NONE);
-        List<CompletableFuture<Map<MirrorPartition, LogScan>>> responses = new ArrayList<>();
-        byNode.forEach((node, led) -> responses.add(Stages.of(result -> mirror.onLoop(
-                peers.on(node, LeaderCalls.class, mirrorName, STATUS_TIMEOUT_MS + allowanceMs())
-                        .scan(led),
-                result::complete,
-                failure -> result.complete(Map.of())))));
-        return Tasks.all(responses);
+        Map<MirrorPartition, LeaderCalls.Scan> byPartition = new LinkedHashMap<>(2 * scans.size());
+        scans.forEach(scan -> byPartition.put(scan.partition(), scan));
+        return Stages.of(result -> call(
+                List.copyOf(byPartition.keySet()),
+                STATUS_TIMEOUT_MS + allowanceMs(),
+                (peer, led) -> peer.scan(led.stream().map(byPartition::get).toList()),
+                responses -> result.complete(responses.stream()
+                        .map(Response::value)
+                        .filter(Objects::nonNull)
+                        .toList())));
     }
 
     /** One for each partition. It never fails. */

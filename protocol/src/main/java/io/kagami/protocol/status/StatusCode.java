@@ -51,6 +51,9 @@ public enum StatusCode {
     CUT_TOPICS_REFILLING("these topics are being restored or copied again: {names}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_GROUPS_ACTIVE("these transactional groups have members on this cluster: {groups}", Remedy.STOP_MEMBERS),
     CUT_LOG_TRUNCATED("the log of {partition} has lost records that the cut includes", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_LOG_REPAIRED(
+            "the log of {partition} was repaired from the source, which may have compacted its records",
+            Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_LOG_CLEANED("retention or compaction has passed the cut in {partition}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_LOG_UNREADABLE(
             "the log of {partition} cannot be compared with the cut: {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),

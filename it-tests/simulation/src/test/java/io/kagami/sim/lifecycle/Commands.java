@@ -47,6 +47,7 @@ final class Commands {
             StatusCode.CUT_OMITS_TOPICS,
             StatusCode.CUT_TOPICS_STOPPED,
             StatusCode.CUT_LOG_CLEANED,
+            StatusCode.CUT_LOG_REPAIRED,
             StatusCode.CUT_LOG_TRUNCATED);
 
     final CutOrders cutOrders;

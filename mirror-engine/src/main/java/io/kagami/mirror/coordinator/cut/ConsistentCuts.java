@@ -260,8 +260,13 @@ public final class ConsistentCuts {
     }
 
     /** The log is about to differ from the source's from this offset on. See {@link CoordinatorCalls#beforePadding}. */
-    public CompletionStage<Void> beforeChange(MirrorPartition id, long offset) {
-        return keeper.beforeChange(id, offset);
+    public CompletionStage<Void> beforePadding(MirrorPartition id, long offset) {
+        return keeper.beforePadding(id, offset);
+    }
+
+    /** See {@link CutKeeper#beforeRepair}. */
+    public CompletionStage<Void> beforeRepair(MirrorPartition id) {
+        return keeper.beforeRepair(id);
     }
 
     /** A forced ordinary failover has named these topics. If one is stopping at the cut, the partitions no longer wait for each other. */
@@ -314,7 +319,7 @@ public final class ConsistentCuts {
     public List<Notice> differences(LocalTopic topic) {
         if (!topic.role().lastStop().isConsistent()) {
             return List.of();
-        } else if (reached(topic, 0).isEmpty()) {
+        } else if (wasMissed(topic)) {
             String reason = stored.header()
                     .map(CutRows.Header::problem)
                     .filter(text -> !text.isEmpty())
@@ -328,6 +333,11 @@ public final class ConsistentCuts {
                 .map(StatusCode.CUT_GROUPS_UNSET::of)
                 .stream()
                 .toList();
+    }
+
+    /** Whether the topic was to be stopped at the cut, and was not. */
+    public boolean wasMissed(LocalTopic topic) {
+        return topic.role().lastStop().isConsistent() && reached(topic, 0).isEmpty();
     }
 
     public void close() {

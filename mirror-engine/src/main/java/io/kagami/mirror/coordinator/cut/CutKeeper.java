@@ -7,6 +7,7 @@ import io.kagami.mirror.coordinator.cut.core.ProvenCut;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.cut.CutHold;
+import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -27,6 +28,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -387,17 +389,27 @@ final class CutKeeper {
     }
 
     /** Ends the session, and deletes the stored cut if it includes the offset. */
-    CompletableFuture<Void> beforeChange(MirrorPartition id, long offset) {
+    CompletableFuture<Void> beforePadding(MirrorPartition id, long offset) {
+        return beforeChange(id, cut -> cut.endOffset() > offset, StatusCode.CUT_LOG_TRUNCATED);
+    }
+
+    /** Ends the session, and deletes the stored cut if it includes the partition. */
+    CompletableFuture<Void> beforeRepair(MirrorPartition id) {
+        return beforeChange(id, cut -> true, StatusCode.CUT_LOG_REPAIRED);
+    }
+
+    private CompletableFuture<Void> beforeChange(
+            MirrorPartition id, Predicate<PartitionCut> affected, StatusCode reason) {
         outdated = true;
         return stored.settle().thenCompose(settled -> {
-            if (stored.partition(id).filter(cut -> cut.endOffset() > offset).isEmpty()) {
+            if (stored.partition(id).filter(affected).isEmpty()) {
                 return CompletableFuture.completedFuture(null);
             }
             return stored.delete(() -> !inUse.getAsBoolean()).thenAccept(deleted -> {
                 if (!deleted) {
                     throw new Refused(Errors.OPERATION_NOT_ATTEMPTED.code(), "a failover is using the consistent cut");
                 }
-                lost = StatusCode.CUT_LOG_TRUNCATED.of(id);
+                lost = reason.of(id);
             });
         });
     }

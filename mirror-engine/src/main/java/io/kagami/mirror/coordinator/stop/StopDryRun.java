@@ -216,14 +216,15 @@ final class StopDryRun {
     }
 
     private void finish(List<LocalTopic> topics, Facts facts, StatusSnapshot known, GroupsAtStop.Findings findings) {
-        GapReview gaps = stop.hasOffsetGap()
+        Notice cutRefusal = cut == null ? null : cut.refusal();
+        GapReview gaps = stop.hasOffsetGap() && cutRefusal == null
                 ? receipts.gaps()
                         .review(
                                 topics,
                                 facts.statuses(),
                                 stop.operation().request().offsetGap())
                 : GapReview.NONE;
-        Notice refusal = cut != null && cut.refusal() != null ? cut.refusal() : gaps.refusal();
+        Notice refusal = cutRefusal != null ? cutRefusal : gaps.refusal();
         if (refusal != null) {
             stop.refuse(topics, refusal);
             stop.finish(List.of());
