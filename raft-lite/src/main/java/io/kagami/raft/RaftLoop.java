@@ -174,6 +174,14 @@ public final class RaftLoop implements Raft {
         });
     }
 
+    /**
+     * Gives up the leader without waiting for its timeout, if it has this ID. Call it when that node's process seems to have ended. The leader
+     * stays if a majority still hears it.
+     */
+    public void abandonLeader(int id) {
+        submit(new Input(Kind.TASK, 0, () -> replica.abandonLeader(id), new CompletableFuture<>()));
+    }
+
     /** See {@link RaftStore#files}. The caller reads them on its own thread. */
     public CompletableFuture<List<StoredFile>> files() {
         return supply(store::files);

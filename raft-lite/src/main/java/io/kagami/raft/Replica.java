@@ -156,6 +156,19 @@ public final class Replica {
         return needed ? handover.begin() : CompletableFuture.completedFuture(null);
     }
 
+    /** See {@link RaftLoop#abandonLeader}. */
+    public void abandonLeader(int id) {
+        Node leader = leader();
+        if (leader == null || leader.id() != id || leader.sameAs(config.self())) {
+            return;
+        }
+        if (consensus != null) {
+            consensus.abandonLeader();
+        } else {
+            observer.abandonLeader();
+        }
+    }
+
     /**
      * Drops malformed bytes with a warning.
      *

@@ -325,6 +325,11 @@ public final class RaftCluster implements Cluster {
         return translated(raft.resign());
     }
 
+    /** See {@link RaftLoop#abandonLeader}. */
+    public void abandonLeader(int id) {
+        raft.abandonLeader(id);
+    }
+
     private static CompletionStage<Void> translated(CompletionStage<Void> outcome) {
         return outcome.exceptionallyCompose(
                 failure -> CompletableFuture.failedFuture(Proposals.refusedBecause(failure)));

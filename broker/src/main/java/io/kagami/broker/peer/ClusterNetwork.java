@@ -12,6 +12,7 @@ import io.kagami.broker.net.Session;
 import io.kagami.broker.net.SocketOptions;
 import io.kagami.broker.net.SocketServer;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.security.ClientSecurity;
 import io.kagami.protocol.security.SecurityFault;
 import java.io.IOException;
@@ -148,6 +149,11 @@ public final class ClusterNetwork implements AutoCloseable {
     /** Sends one of the requests of {@link #serve} to a controller listener. This also reaches a node that is not a broker. */
     public CompletionStage<ApiMessage> requestController(String address, ApiMessage request) {
         return channel.request(address, request);
+    }
+
+    /** Opens a connection to a controller listener, which the caller closes. */
+    public CompletionStage<? extends Connection> connectController(String address) {
+        return channel.connect(address);
     }
 
     /**

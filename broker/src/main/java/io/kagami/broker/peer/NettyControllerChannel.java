@@ -119,20 +119,24 @@ final class NettyControllerChannel implements ControllerChannel, AutoCloseable {
         return mailboxes;
     }
 
-    /** Opens a connection for this one request, which may wait for a commit. */
-    CompletionStage<ApiMessage> request(String address, ApiMessage request) {
+    CompletionStage<NettyConnection> connect(String address) {
         try {
-            return NettyConnection.connect(requestOptions, HostPort.parse(address, -1), loops.get())
-                    .thenCompose(
-                            connection -> connection.send(request).whenComplete((reply, failure) -> connection.close()))
-                    .thenApply(reply -> {
-                        try (reply) {
-                            return reply.body();
-                        }
-                    });
+            return NettyConnection.connect(requestOptions, HostPort.parse(address, -1), loops.get());
         } catch (IllegalArgumentException | RejectedExecutionException e) {
             return CompletableFuture.failedFuture(e);
         }
+    }
+
+    /** Opens a connection for this one request, which may wait for a commit. */
+    CompletionStage<ApiMessage> request(String address, ApiMessage request) {
+        return connect(address)
+                .thenCompose(
+                        connection -> connection.send(request).whenComplete((reply, failure) -> connection.close()))
+                .thenApply(reply -> {
+                    try (reply) {
+                        return reply.body();
+                    }
+                });
     }
 
     @Override

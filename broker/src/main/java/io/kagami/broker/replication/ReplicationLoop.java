@@ -65,6 +65,7 @@ public final class ReplicationLoop implements AutoCloseable {
     private final BiConsumer<String, Throwable> fatal;
     private final Controller controller;
     private final Heartbeats heartbeats;
+    private final DeadNodes deadNodes;
     private final ScheduledExecutorService thread;
     private final CompletableFuture<Void> unfenced = new CompletableFuture<>();
     private final AtomicBoolean reportQueued = new AtomicBoolean();
@@ -97,6 +98,7 @@ public final class ReplicationLoop implements AutoCloseable {
         this.controller = new Controller(cluster, config);
         this.thread = Platform.current().newLoop("replication-loop");
         this.heartbeats = new Heartbeats(cluster, config, network, nowMs);
+        this.deadNodes = new DeadNodes(cluster, network, this::schedule);
         schedule(this::tick, 0);
     }
 
@@ -204,6 +206,7 @@ public final class ReplicationLoop implements AutoCloseable {
         }
         heartbeats.deliverTo(controller);
         controller.tick(cluster.quorum(), now);
+        deadNodes.tick(cluster.quorum(), image.brokers());
         if (serving) {
             replicaChanges.sweep(now, SWEEP_MS);
             follow(cluster.image());
@@ -388,8 +391,11 @@ public final class ReplicationLoop implements AutoCloseable {
     public void close() {
         heartbeats.close();
         thread.shutdownNow();
-        if (Tasks.awaitTermination(thread, HAND_OVER_MS) && fetchers != null) {
-            fetchers.close();
+        if (Tasks.awaitTermination(thread, HAND_OVER_MS)) {
+            deadNodes.close();
+            if (fetchers != null) {
+                fetchers.close();
+            }
         }
     }
 }

@@ -17,6 +17,7 @@ import io.microraft.impl.RaftNodeImpl;
 import io.microraft.impl.state.FollowerState;
 import io.microraft.impl.state.RaftGroupMembersState;
 import io.microraft.impl.state.RaftState;
+import io.microraft.impl.task.PreVoteTask;
 import io.microraft.model.message.InstallSnapshotRequest;
 import io.microraft.model.message.RaftMessage;
 import io.microraft.transport.Transport;
@@ -25,6 +26,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
@@ -34,6 +36,11 @@ import java.util.function.LongSupplier;
 public final class Consensus {
     private static final int HEARTBEAT_PERIOD_SECONDS = 1;
     private static final int REPORT_PERIOD_SECONDS = 3600;
+
+    /** The time in which the other voters are expected to abandon the same leader. */
+    private static final long FIRST_TURN_MS = 25;
+
+    private static final long TURN_MS = 100;
     /** Room in MicroRaft's fixed-size log that proposals cannot take, for the first entries of terms and for membership changes. */
     private static final int RESERVED_ENTRIES = 1024;
 
@@ -42,6 +49,7 @@ public final class Consensus {
     private final FailureLatch latch = new FailureLatch();
     private final List<ConsensusMessage> outbox = new ArrayList<>();
     private final LongSupplier clockMs;
+    private final MonotonicClock heartbeatClock;
     private final ElectionTimer election;
     private final InlineExecutor executor;
     private final StoreAdapter store;
@@ -69,6 +77,7 @@ public final class Consensus {
         self = new Member(config.self(), stored.hardState().seat().generation());
         limits = config.limits();
         this.clockMs = clockMs;
+        heartbeatClock = new MonotonicClock(keepAlive::listeningMs);
         election = new ElectionTimer(config.timeouts(), random);
         executor = new InlineExecutor(clockMs, election, latch);
         store = new StoreAdapter(raftStore, stored.hardState(), latch, clockMs);
@@ -88,7 +97,7 @@ public final class Consensus {
                 .setStateMachine(machine)
                 .setTransport(new Outbound())
                 .setRaftNodeReportListener(report -> latch.run(this::onReport))
-                .setClock(new MonotonicClock(keepAlive::listeningMs))
+                .setClock(heartbeatClock)
                 .setRandom(random)
                 .build();
         state = node.state();
@@ -180,6 +189,21 @@ public final class Consensus {
     /** Gives up the leadership without a successor. */
     public void stepDown() {
         run(() -> node.toFollower(state.term()));
+    }
+
+    /** On a follower: acts as if the leader's heartbeats had timed out. The voters stand in turns by ID, so that they do not split the vote. */
+    public void abandonLeader() {
+        Member leader = leader();
+        heartbeatClock.skip(TimeUnit.SECONDS.toMillis(node.getConfig().getLeaderHeartbeatTimeoutSecs()));
+        run(() -> node.leader(null));
+        if (state.role() == RaftRole.FOLLOWER && state.leaderElectionQuorumSize() > 1) {
+            long turn = membership().voters().stream()
+                    .filter(voter -> !voter.sameAs(leader)
+                            && voter.node().id() < self.node().id())
+                    .count();
+            executor.schedule(
+                    new PreVoteTask(node, state.term()), FIRST_TURN_MS + turn * TURN_MS, TimeUnit.MILLISECONDS);
+        }
     }
 
     /** Moves to a later term without a vote. */

@@ -11,11 +11,15 @@ final class MonotonicClock extends Clock {
     private static final long START_MS = 3_600_000;
 
     private final LongSupplier clockMs;
-    private final long originMs;
+    private long originMs;
 
     MonotonicClock(LongSupplier clockMs) {
         this.clockMs = clockMs;
         this.originMs = clockMs.getAsLong();
+    }
+
+    void skip(long ms) {
+        originMs -= ms;
     }
 
     @Override

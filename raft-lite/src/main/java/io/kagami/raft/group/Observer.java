@@ -44,6 +44,10 @@ public final class Observer {
         return leader;
     }
 
+    public void abandonLeader() {
+        leader = null;
+    }
+
     public long term() {
         return term;
     }
