@@ -2,13 +2,13 @@ package io.kagami.log;
 
 import io.kagami.log.LogDirectory.NewLog;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.FileReason;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -39,6 +39,7 @@ final class LogMaker {
         synchronized (directory.monitor(name)) {
             try {
                 SegmentedLog log = make(wanted);
+                forceFiles(log);
                 forceNames(List.of(log));
                 directory.add(log);
                 return log;
@@ -65,8 +66,14 @@ final class LogMaker {
         }
         Map<LogName, SegmentedLog> made = new ConcurrentHashMap<>();
         int threads = Math.min(RecoveryLoop.DISK_THREADS, wanted.size() / LOGS_PER_THREAD_MIN);
-        RecoveryLoop.forEach(
-                disk, threads, wanted, log -> makeOrNone(log).ifPresent(fresh -> made.put(log.name(), fresh)));
+        // Threads that create files in one directory would only wait for each other.
+        wanted.forEach(log -> attempt(log.name(), () -> made.put(log.name(), make(log))));
+        // The first fsync commits the journal of the file system for all, which makes the others cheap.
+        RecoveryLoop.forEach(disk, threads, List.copyOf(made.values()), log -> {
+            if (!attempt(log.name(), () -> forceFiles(log))) {
+                made.remove(log.name());
+            }
+        });
         try {
             forceNames(made.values());
             made.values().forEach(directory::add);
@@ -76,19 +83,21 @@ final class LogMaker {
         }
     }
 
-    private Optional<SegmentedLog> makeOrNone(NewLog wanted) {
-        synchronized (directory.monitor(wanted.name())) {
+    /** Returns whether the step has succeeded. If not, the log's directory is removed. */
+    private boolean attempt(LogName name, DiskAction step) {
+        synchronized (directory.monitor(name)) {
             try {
-                return Optional.of(make(wanted));
+                step.run();
+                return true;
             } catch (IOException e) {
-                removeAfter(wanted.name(), e);
-                notCreated("log " + wanted.name(), e);
-                return Optional.empty();
+                removeAfter(name, e);
+                notCreated("log " + name, e);
+                return false;
             }
         }
     }
 
-    /** Everything in the new directory is durable on return, its own name is not. */
+    /** Nothing is durable on return. */
     private SegmentedLog make(NewLog wanted) throws IOException {
         if (logs.containsKey(wanted.name())) {
             throw new IllegalStateException("log " + wanted.name() + " exists already in " + directory.root());
@@ -101,26 +110,27 @@ final class LogMaker {
         }
         disk.createDirectory(path);
         SegmentedLog log = directory.empty(wanted);
-        boolean done = false;
-        try {
-            TopicIdFiles.write(disk, path, wanted.topicId());
-            log.onDirectoryFlushed();
-            done = true;
-            return log;
-        } finally {
-            if (!done) {
-                log.release("it could not be created");
-            }
-        }
+        releaseUnless(List.of(log), () -> TopicIdFiles.create(disk, path, wanted.topicId()));
+        return log;
+    }
+
+    /** Makes the names in a new directory durable, but not its own. */
+    private void forceFiles(SegmentedLog log) throws IOException {
+        releaseUnless(List.of(log), () -> disk.forceDirectory(directory.directoryOf(log.name())));
+        log.onDirectoryFlushed();
     }
 
     /** Makes the names of the new directories durable. */
     private void forceNames(Collection<SegmentedLog> made) throws IOException {
+        if (!made.isEmpty()) {
+            releaseUnless(made, () -> disk.forceDirectory(directory.root()));
+        }
+    }
+
+    private static void releaseUnless(Collection<SegmentedLog> made, DiskAction step) throws IOException {
         boolean done = false;
         try {
-            if (!made.isEmpty()) {
-                disk.forceDirectory(directory.root());
-            }
+            step.run();
             done = true;
         } finally {
             if (!done) {

@@ -2,10 +2,12 @@ package io.kagami.log;
 
 import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
+import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileCheck;
 import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.Base64;
 import java.util.Optional;
@@ -35,6 +37,28 @@ final class TopicIdFiles {
         Checkpoint.writeText(disk, directory.resolve(FileNames.METADATA), text(id));
     }
 
+    /**
+     * For a new directory, whose fsync makes the marker durable. The content of {@code partition.metadata} is not flushed, so after a power
+     * failure it may be missing until {@link #restore}.
+     */
+    static void create(Disk disk, Path directory, UUID id) throws IOException {
+        disk.open(marker(directory, id)).close();
+        try (DiskFile file = disk.open(directory.resolve(FileNames.METADATA))) {
+            file.write(StandardCharsets.UTF_8.encode(text(id)), 0);
+        }
+    }
+
+    /** Completes a {@link #create} that a crash has interrupted. Any other content is damage, which the scrub reports. */
+    static void restore(Disk disk, Path directory) throws IOException {
+        Optional<String> content = Checkpoint.readText(disk, directory.resolve(FileNames.METADATA));
+        if (content.isPresent() && content.get().chars().allMatch(character -> character == 0)) {
+            Optional<UUID> id = readMarker(disk, directory);
+            if (id.isPresent()) {
+                create(disk, directory, id.get());
+            }
+        }
+    }
+
     /** Empty if neither file has an id. */
     static Optional<UUID> read(Disk disk, Path directory) throws IOException {
         Path file = directory.resolve(FileNames.METADATA);
@@ -42,14 +66,18 @@ final class TopicIdFiles {
         if (written.isPresent() && disk.exists(marker(directory, written.get()))) {
             return written;
         }
-        for (Path child : disk.list(directory)) {
-            Matcher marker = MARKER.matcher(child.getFileName().toString());
-            if (marker.matches()) {
-                LOG.warn("{} is corrupt or missing, so the topic id is taken from {}", file, child.getFileName());
-                return Optional.of(UUID.fromString(marker.group(1)));
-            }
-        }
-        return written;
+        Optional<UUID> marked = readMarker(disk, directory);
+        marked.ifPresent(
+                id -> LOG.warn("{} is corrupt or missing, so the topic id is taken from {}", file, id + SUFFIX));
+        return marked.or(() -> written);
+    }
+
+    private static Optional<UUID> readMarker(Disk disk, Path directory) throws IOException {
+        return disk.list(directory).stream()
+                .map(child -> MARKER.matcher(child.getFileName().toString()))
+                .filter(Matcher::matches)
+                .map(marker -> UUID.fromString(marker.group(1)))
+                .findFirst();
     }
 
     static boolean isMarker(Path file) {

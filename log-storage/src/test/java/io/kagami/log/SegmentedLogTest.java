@@ -85,6 +85,17 @@ class SegmentedLogTest {
     }
 
     @Test
+    void aTopicIdThatAPowerFailureLeftUnwrittenIsRestored() throws IOException {
+        fresh();
+        Path metadata = root.resolve(NAME.toString()).resolve("partition.metadata");
+        String written = Files.readString(metadata);
+        Files.write(metadata, new byte[0]);
+        assertThat(killed().topicId()).isEqualTo(ID);
+        assertThat(metadata).hasContent(written);
+        directory.close();
+    }
+
+    @Test
     void rollsBySizeAndKeepsALargerBatchAlone() {
         options = new LogOptions(500, Long.MAX_VALUE, 0, 1 << 16);
         PartitionLog log = fresh();
