@@ -23,7 +23,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Runs the {@link StopSequence} of all stopping partitions concurrently, without the source. A failed step is retried until it succeeds, with the reason in
+ * Runs the {@link StopSequence} of all stopping partitions in {@link StopWaves waves}, without the source. A failed step is retried until it succeeds, with the reason in
  * the partition's note. Used on the mirror's loop only.
  */
 final class StopRunner {
@@ -35,6 +35,7 @@ final class StopRunner {
     private final LeaderEvents events;
     private final Flow.Gate restoredChunks;
     private final CutSteps.Shared cuts;
+    private final StopWaves waves;
     private final List<Passing> passing = new ArrayList<>();
     private boolean passingNow;
     private boolean closed;
@@ -47,6 +48,7 @@ final class StopRunner {
         this.mirror = mirror;
         this.positions = positions;
         this.events = events;
+        this.waves = new StopWaves(mirror.executor());
         this.restoredChunks = new Flow.Gate(new Flow(mirror.executor()), RESTORED_CHUNKS_AT_ONCE);
     }
 
@@ -61,7 +63,7 @@ final class StopRunner {
                 .filter(topic -> topic.topicId().equals(part.id().topicId()))
                 .ifPresent(topic -> {
                     Failpoint.reached("stop:begun");
-                    new Run(part, topic, done).next();
+                    waves.add(topic.name(), new Run(part, topic, done)::start);
                 });
     }
 
@@ -77,6 +79,7 @@ final class StopRunner {
         private final HandoverRestore handover;
         private final CutSteps cut;
         private StopSequence sequence;
+        private Runnable leaveWave = () -> {};
 
         /** The offset at which the log must continue; 0 without an offset gap, and -1 until the coordinator has been asked. */
         private long gapEnd;
@@ -95,7 +98,17 @@ final class StopRunner {
             return part.action() != action;
         }
 
+        void start(Runnable onStepsDone) {
+            leaveWave = onStepsDone;
+            next();
+        }
+
         void next() {
+            // What remains then waits for the coordinator, which may wait for the partitions of later waves.
+            if (isCancelled() || sequence.step() == StopSequence.Step.DONE) {
+                leaveWave.run();
+                leaveWave = () -> {};
+            }
             if (isCancelled()) {
                 return;
             }
@@ -225,5 +238,6 @@ final class StopRunner {
 
     void close() {
         closed = true;
+        waves.close();
     }
 }

@@ -17,7 +17,10 @@ public final class ManualLoop implements MirrorExecutor {
         long endMs = nowMs + ms;
         while (!tasks.isEmpty() && tasks.firstKey() <= endMs) {
             nowMs = tasks.firstKey();
-            tasks.remove(nowMs).forEach(Runnable::run);
+            Deque<Runnable> due = tasks.remove(nowMs);
+            while (!due.isEmpty()) {
+                due.remove().run();
+            }
         }
         nowMs = endMs;
     }

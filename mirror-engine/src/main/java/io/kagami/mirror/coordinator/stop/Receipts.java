@@ -193,7 +193,7 @@ public final class Receipts {
         return topic.role().isStopped() && of(topic) == null && !inWork.contains(stopOf(topic)) && isReleased(topic);
     }
 
-    private boolean isReleased(LocalTopic topic) {
+    boolean isReleased(LocalTopic topic) {
         return mirror.partitionsOf(topic).stream().allMatch(mirror.leadership()::released);
     }
 
@@ -221,8 +221,7 @@ public final class Receipts {
     private void noteMissedCuts(List<LocalTopic> topics) {
         syncs.groupsAtStop()
                 .onCutMissed(topics.stream()
-                        .filter(topic -> topic.role().lastStop().isConsistent()
-                                && cuts.reached(topic, 0).isEmpty())
+                        .filter(cuts::wasMissed)
                         .map(LocalTopic::name)
                         .toList());
     }

@@ -57,7 +57,7 @@ public final class StopCommands {
 
     private static final long PROGRESS_MS = 1_000;
 
-    /** From this many partitions, a stop can take long to release its first, because all of them take each step together. */
+    /** From this many partitions, a slow disk can keep a stop from releasing any for a long time, because many take each step together. */
     private static final int LARGE_STOP_PARTITIONS = 500;
 
     private static final long STEPS_POLL_MS = 10_000;
@@ -327,7 +327,7 @@ public final class StopCommands {
                     if (steps > stepsBefore) {
                         operation.advance(
                                 State.STOPPING,
-                                finished(command),
+                                writable(command),
                                 command.topics().size());
                     }
                     mirror.executor().after(STEPS_POLL_MS, () -> trackSteps(command, Math.max(steps, stepsBefore)));
@@ -345,22 +345,26 @@ public final class StopCommands {
                 .orElse(1);
     }
 
-    private int finished(Waiting command) {
-        return (int) command.topics().stream().filter(this::isFinished).count();
+    /** The progress counts the topics that applications can use, although their receipts may be missing. */
+    private int writable(Waiting command) {
+        return (int) command.topics().stream()
+                .filter(name ->
+                        mirror.cluster().topic(name).map(receipts::isReleased).orElse(true))
+                .count();
     }
 
     /** @param stepsBefore the writable partitions and the receipts so far */
     private void trackProgress(Waiting command, long stepsBefore) {
         Operation operation = command.stop().operation();
-        int finished = finished(command);
-        long steps = finished
+        long steps = command.topics().stream().filter(this::isFinished).count()
                 + command.topics().stream()
                         .flatMap(name -> mirror.cluster().topic(name).stream())
                         .flatMap(topic -> mirror.partitionsOf(topic).stream())
                         .filter(mirror.leadership()::released)
                         .count();
         if (steps > stepsBefore) {
-            operation.advance(State.STOPPING, finished, command.topics().size());
+            operation.advance(
+                    State.STOPPING, writable(command), command.topics().size());
         }
         if (operation.idleMs() >= IDLE_MS + 2 * leaders.allowanceMs()) {
             respond(command);
