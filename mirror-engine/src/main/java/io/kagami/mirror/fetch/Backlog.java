@@ -9,7 +9,6 @@ import io.kagami.mirror.core.fetch.RangePlan;
 import io.kagami.mirror.core.fetch.RangePlan.Range;
 import io.kagami.mirror.core.fetch.RangeWaste;
 import io.kagami.mirror.loop.Moment;
-import io.kagami.protocol.records.RecordSlices;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
@@ -97,11 +96,12 @@ final class Backlog {
     /**
      * Keeps a range's batches. Returns false for anything unusual, which the fetch session then repeats and handles.
      *
-     * @param data null if the response omits the partition
+     * @param response null if the response omits the partition
      * @param led whether the partition was first in its request
      */
     boolean onResponse(
-            Requested requested, PartitionData data, ResponseBuffer buffer, boolean led, Moment requestedAt) {
+            Requested requested, RangeResponse.Part response, ResponseBuffer buffer, boolean led, Moment requestedAt) {
+        PartitionData data = response == null ? null : response.data();
         if (data == null
                 || data.errorCode() != 0
                 || data.divergingEpoch().endOffset() >= 0
@@ -109,8 +109,8 @@ final class Backlog {
                 || (data.logStartOffset() >= 0 && data.logStartOffset() < requested.sourceStart())) {
             return false;
         }
-        ByteBuffer batches = RecordSlices.of(data);
-        Walk walk = FetchResponseHandler.verify(batches);
+        ByteBuffer batches = response.batches();
+        Walk walk = response.walk();
         if (walk.batches() == 0) {
             onMissed(requested.range());
             return !led && walk.fault() == null;

@@ -16,19 +16,15 @@ import io.kagami.mirror.source.FetchRequests;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.protocol.client.Connection;
-import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.status.Notice;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchResponseData;
-import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 
 /**
  * Fetches the backlogs of one fetcher's partitions outside its session, with several requests in flight. This fills a long link, and leaves the session to the
@@ -145,7 +141,7 @@ final class CatchUp {
         if (isEmpty() || source.isWrongCluster()) {
             return;
         }
-        connections.resize(window.isLong() && mirror.options().extraConnections() ? window.requests() : 0);
+        connections.resize(window.wantsConnections() && mirror.options().extraConnections() ? window.requests() : 0);
         long delayMs = delayMs();
         if (delayMs > 0) {
             timer = mirror.executor().after(Math.min(delayMs, FetchThrottle.PAUSE_MAX_MS), this::pump);
@@ -240,8 +236,8 @@ final class CatchUp {
                 throttle.rates(),
                 Moment.now(mirror.executor()));
         mirror.onLoop(
-                exchange.connection().send(request, version),
-                reply -> onResponse(exchange, reply),
+                exchange.connection().send(request, version).thenApply(RangeResponse::verify),
+                response -> onResponse(exchange, response),
                 failure -> onFailure(exchange));
     }
 
@@ -288,15 +284,15 @@ final class CatchUp {
         return ranges;
     }
 
-    private void onResponse(Exchange exchange, Reply reply) {
-        int bytes = reply.sizeInBytes();
+    private void onResponse(Exchange exchange, RangeResponse response) {
+        int bytes = response.sizeInBytes();
         long nowMs = mirror.executor().elapsedMs();
         requestedBytes -= exchange.granted();
         connections.release(exchange.connection());
         throttle.spend(bytes, exchange.rates());
-        ResponseBuffer buffer = unappended.hold(reply, exchange.granted());
+        ResponseBuffer buffer = unappended.hold(response, exchange.granted());
         try {
-            FetchResponseData body = (FetchResponseData) reply.body();
+            FetchResponseData body = response.body();
             slowedBy = null;
             if (body.throttleTimeMs() > 0) {
                 pausedUntilMs =
@@ -307,7 +303,7 @@ final class CatchUp {
             }
             if (!closed) {
                 owner.onRangeResponse();
-                accept(exchange, body, buffer);
+                accept(exchange, response, buffer);
             }
         } finally {
             buffer.walked();
@@ -315,9 +311,9 @@ final class CatchUp {
         }
     }
 
-    private void accept(Exchange exchange, FetchResponseData body, ResponseBuffer buffer) {
-        boolean overQuota = body.throttleTimeMs() > 0 && body.responses().isEmpty();
-        Map<SourceKey, PartitionData> partitions = index(body);
+    private void accept(Exchange exchange, RangeResponse response, ResponseBuffer buffer) {
+        boolean overQuota = response.body().throttleTimeMs() > 0
+                && response.body().responses().isEmpty();
         for (int i = 0; i < exchange.ranges().size(); i++) {
             Requested range = exchange.ranges().get(i);
             Backlog backlog = range.backlog();
@@ -330,11 +326,7 @@ final class CatchUp {
             }
             boolean usable = (overQuota
                             || backlog.onResponse(
-                                    range,
-                                    partitionData(partitions, part.sourceKey()),
-                                    buffer,
-                                    i == 0,
-                                    exchange.requestedAt()))
+                                    range, response.part(part.sourceKey()), buffer, i == 0, exchange.requestedAt()))
                     && backlog.drain(owner);
             rememberDensity(part);
             if (!usable) {
@@ -343,22 +335,6 @@ final class CatchUp {
                 giveBack(backlog);
             }
         }
-    }
-
-    /** A response has either topic names or topic ids, and so do these keys. */
-    private static Map<SourceKey, PartitionData> index(FetchResponseData body) {
-        Map<SourceKey, PartitionData> partitions = new HashMap<>();
-        for (FetchResponseData.FetchableTopicResponse topic : body.responses()) {
-            String name = topic.topicId().equals(Uuid.ZERO_UUID) ? topic.topic() : "";
-            topic.partitions()
-                    .forEach(data -> partitions.put(new SourceKey(name, topic.topicId(), data.partitionIndex()), data));
-        }
-        return partitions;
-    }
-
-    private static PartitionData partitionData(Map<SourceKey, PartitionData> index, SourceKey key) {
-        PartitionData byId = index.get(new SourceKey("", key.topicId(), key.partition()));
-        return byId != null ? byId : index.get(new SourceKey(key.topic(), Uuid.ZERO_UUID, key.partition()));
     }
 
     /** The session repeats the fetch, and reports the cause if it persists. */

@@ -10,6 +10,7 @@ import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.RetentionCheck;
+import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.status.Notice;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -21,6 +22,8 @@ import org.apache.kafka.common.Uuid;
 
 /** The entry point of this package: fetches the partitions that this broker leads for one mirror. Used on the mirror's loop only. */
 public final class FetchPipeline {
+    private static final int IO_THREADS_MAX = 8;
+
     private final LeaderContext mirror;
     private final SourceCluster source;
     private final FlightBudget budget;
@@ -209,5 +212,10 @@ public final class FetchPipeline {
         blocked.close();
         compaction.store(partitions);
         pool.close();
+    }
+
+    /** The number of threads that receive from sources, and verify what a catch-up receives. */
+    public static int ioThreads() {
+        return Math.min(IO_THREADS_MAX, Platform.current().processors());
     }
 }

@@ -349,7 +349,7 @@ final class SourceFetcher implements CatchUp.Owner, SessionMeasurement {
                 return;
             }
             if (catchUp == null) {
-                LinkWindow window = new LinkWindow(roundTripMs, responseBytes, tookMs);
+                LinkWindow window = new LinkWindow(roundTripMs, responseBytes, tookMs, FetchPipeline.ioThreads());
                 catchUp = new CatchUp(mirror, source, connection, throttle, budget, window, this);
             }
             session.remove(part.sourceKey());

@@ -13,6 +13,7 @@ import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.credentials.MirrorCredentials;
+import io.kagami.mirror.fetch.FetchPipeline;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.forward.ForwardLeader;
 import io.kagami.mirror.loop.MirrorLoop;
@@ -100,7 +101,7 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
         this.clock = clock;
         this.credentials = credentials;
         this.registry = registry;
-        this.group = Transports.newGroup(1, "mirror-io");
+        this.group = Transports.newGroup(FetchPipeline.ioThreads(), "mirror-io");
         this.frameBytesMax = options.frameBytesMax();
         this.budget = new FlightBudget(options.inFlightBytesMax(), options.bytesPerSecond());
     }

@@ -11,6 +11,9 @@ public final class LinkWindow {
     public static final int LONG_LINK_MS = 5;
 
     private static final int REQUESTS_INITIAL = 6;
+    /** On a short link, a backlog that has yielded this much is worth a connection for each core. */
+    private static final long LARGE_BACKLOG_BYTES = 64L << 20;
+
     private static final int BYTES_MIN = 64 << 10;
     private static final int BYTES_USUAL = 1 << 20;
     private static final int BYTES_MAX = 8 << 20;
@@ -28,6 +31,8 @@ public final class LinkWindow {
     /** A request in flight. A round measures the first requests sent, because the first to finish would be the smallest. */
     public record Ticket(long round, boolean measured, long sentAtMs, double shareClock) {}
 
+    private final int parallelism;
+    private long receivedBytes;
     private long roundTripMs;
     private double bytesPerMs;
     private int requests;
@@ -50,8 +55,13 @@ public final class LinkWindow {
     private long nextProbeMs = Long.MIN_VALUE;
     private long growFromMs = Long.MIN_VALUE;
 
-    /** Starts from the size and duration of the response that revealed the backlog. */
-    public LinkWindow(long roundTripMs, int bytes, long tookMs) {
+    /**
+     * Starts from the size and duration of the response that revealed the backlog.
+     *
+     * @param parallelism how many responses this node can receive at the same time
+     */
+    public LinkWindow(long roundTripMs, int bytes, long tookMs, int parallelism) {
+        this.parallelism = parallelism;
         this.roundTripMs = roundTripMs;
         this.bytesPerMs = (double) bytes / Math.max(1, tookMs);
         this.requests = isLong() ? REQUESTS_INITIAL : 2;
@@ -62,9 +72,13 @@ public final class LinkWindow {
         roundTripMs = Math.min(roundTripMs, ms);
     }
 
-    /** Whether additional connections can help. */
-    public boolean isLong() {
+    private boolean isLong() {
         return roundTripMs >= LONG_LINK_MS;
+    }
+
+    /** Whether additional connections can help. A broker serves the requests of one connection in turn, and one thread receives them. */
+    public boolean wantsConnections() {
+        return isLong() || receivedBytes >= LARGE_BACKLOG_BYTES;
     }
 
     public int requests() {
@@ -114,6 +128,7 @@ public final class LinkWindow {
     public void onResponse(Ticket ticket, int bytes, long bytesPerSecondMax, long nowMs) {
         advance(nowMs);
         inFlight--;
+        receivedBytes += bytes;
         onRoundTrip(nowMs - ticket.sentAtMs());
         if (ticket.round() == round && ticket.measured()) {
             samples++;
@@ -183,7 +198,9 @@ public final class LinkWindow {
         bytesPerMs = Math.min(rate, bytesPerMsMax);
         // Weighted by size, so that small requests for gaps do not inflate the window.
         double typicalBytes = sampleBytesSquared / sampleBytes;
-        double needed = isLong() ? 2 * bytesPerMs * roundTripMs / typicalBytes + (throttled ? 1 : 2) : 2;
+        double needed = isLong()
+                ? 2 * bytesPerMs * roundTripMs / typicalBytes + (throttled ? 1 : 2)
+                : wantsConnections() && !throttled ? parallelism + 1 : 2;
         int next = (int) Math.max(proven, Math.round(Math.min(needed, 2.0 * requests)));
         if (isLong() && !throttled && next <= requests && requests < REQUESTS_MAX && nowMs >= nextProbeMs) {
             beforeProbe = requests;
