@@ -5,9 +5,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** How fast a filled topic reaches the high watermark of three nodes with three replicas: Kagami, and MirrorMaker 2 with three Kafka nodes. */
-record ClusterCatchUpRow() implements Row {
+/**
+ * How fast a filled topic reaches the high watermark of three nodes with three replicas: Kagami, and MirrorMaker 2 with three Kafka nodes.
+ *
+ * @param uniform see {@link Lab#filledUniformly}
+ */
+record ClusterCatchUpRow(boolean uniform) implements Row {
     static final String NAME = "cluster-catchup";
+    static final String UNIFORM = NAME + "-uniform";
 
     private static final String CODEC = "none";
     private static final int PARTITIONS = 6;
@@ -15,12 +20,17 @@ record ClusterCatchUpRow() implements Row {
 
     @Override
     public String name() {
-        return NAME;
+        return uniform ? UNIFORM : NAME;
     }
 
     @Override
     public List<String> systems() {
-        return List.of(Systems.KAGAMI, Systems.MM2);
+        return uniform ? List.of(Systems.KAGAMI) : List.of(Systems.KAGAMI, Systems.MM2);
+    }
+
+    @Override
+    public boolean supportsBaseline() {
+        return true;
     }
 
     @Override
@@ -35,11 +45,11 @@ record ClusterCatchUpRow() implements Row {
 
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
-        String topic = lab.filled(CODEC, PARTITIONS);
-        if (lab.needsWarmUp(NAME)) {
+        String topic = uniform ? lab.filledUniformly(PARTITIONS) : lab.filled(CODEC, PARTITIONS);
+        if (lab.needsWarmUp(name())) {
             warmUpSource(topic, lab);
         }
-        return system.equals(Systems.KAGAMI) ? kagami(topic, lab) : mirrorMaker(topic, lab);
+        return system.equals(Systems.MM2) ? mirrorMaker(topic, lab) : kagami(system, topic, lab);
     }
 
     /** Otherwise the first system would share its cores with the JIT compiler of the source. */
@@ -56,8 +66,8 @@ record ClusterCatchUpRow() implements Row {
         }
     }
 
-    private static Map<String, Double> kagami(String topic, Lab lab) throws Exception {
-        try (Trio cluster = Trio.start(Systems.KAGAMI, lab);
+    private static Map<String, Double> kagami(String system, String topic, Lab lab) throws Exception {
+        try (Trio cluster = Trio.start(system, lab);
                 HighWatermarks watermarks = HighWatermarks.connect(cluster.ports())) {
             Machine.settle();
             long asked = System.nanoTime();

@@ -31,6 +31,11 @@ record ClusterResumeRow() implements Row {
     }
 
     @Override
+    public boolean supportsBaseline() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return true;
     }

@@ -27,6 +27,11 @@ record ClusterRow() implements Row {
     }
 
     @Override
+    public boolean supportsBaseline() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return true;
     }

@@ -37,14 +37,19 @@ record ClusterScaleRow(int partitions) implements Row {
     }
 
     @Override
+    public boolean supportsBaseline() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return true;
     }
 
-    /** A run takes several minutes, but the CPU time of one failover varies too much for a ratio. */
+    /** A run takes several minutes. */
     @Override
     public int runs(String system, int wanted) {
-        return system.equals(Systems.KAGAMI) ? Math.min(wanted, RUNS_MAX) : 1;
+        return Math.min(wanted, RUNS_MAX);
     }
 
     @Override
@@ -53,21 +58,23 @@ record ClusterScaleRow(int partitions) implements Row {
         ManyTopics topics = ManyTopics.withPartitions(partitions);
         Map<String, Double> figures = new LinkedHashMap<>();
         try (Trio cluster = Trio.start(system, lab, HEAP)) {
-            if (system.equals(Systems.KAGAMI)) {
-                mirror(topics, cluster, lab, figures);
+            if (!system.equals(Systems.KAFKA)) {
+                mirror(topics, cluster, lab, figures, run);
                 try (Wire wire = KagamiServer.wire(cluster.bootstrap())) {
                     figures.putAll(timed(cluster, FAILOVER, FAILOVER_CPU, () -> topics.failOver(wire)));
                 }
             } else {
                 figures.putAll(timed(cluster, FILLED, FILL_CPU, () -> topics.fill(cluster.bootstrap(), Trio.NODES)));
-                figures.put(IDLE_CPU, idlePercent(cluster));
+                if (run == 1) {
+                    settle(cluster, figures, run);
+                }
             }
             figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(cluster.pids()));
         }
         return figures;
     }
 
-    private static void mirror(ManyTopics topics, Trio cluster, Lab lab, Map<String, Double> figures)
+    private static void mirror(ManyTopics topics, Trio cluster, Lab lab, Map<String, Double> figures, int run)
             throws IOException {
         Map<String, String> config = new HashMap<>(Lab.everyBroker());
         config.put("group.coordinator.append.linger.ms", "0");
@@ -77,7 +84,7 @@ record ClusterScaleRow(int partitions) implements Row {
             topics.commit(source.bootstrap());
             figures.putAll(timed(cluster, FILLED, FILL_CPU, () -> topics.mirror(source.bootstrap(), cluster.ports())));
             topics.awaitGroups(cluster.bootstrap());
-            figures.put(IDLE_CPU, idlePercent(cluster));
+            settle(cluster, figures, run);
             source.kill(1);
         } finally {
             Directories.remove(lab.dir("scale-source"));
@@ -95,8 +102,15 @@ record ClusterScaleRow(int partitions) implements Row {
         return figures;
     }
 
-    private static double idlePercent(Trio cluster) {
+    /** Only the first run measures the idle CPU, which varies little. */
+    private static void settle(Trio cluster, Map<String, Double> figures, int run) {
         Wait.pass(SETTLING);
+        if (run == 1) {
+            figures.put(IDLE_CPU, idlePercent(cluster));
+        }
+    }
+
+    private static double idlePercent(Trio cluster) {
         double before = cluster.sum(ProcessUse::cpuSeconds);
         Wait.pass(IDLE);
         return (cluster.sum(ProcessUse::cpuSeconds) - before) * 100 / IDLE.toSeconds();

@@ -28,6 +28,7 @@ final class Machine {
 
     /** Waits, for a bounded time, until little is left to be written to the disk: the next system shall not pay for the last one. */
     static void settle() {
+        sync();
         Wait.upTo(QUIET_WITHIN, Duration.ofMillis(100), () -> {
             try {
                 return memoryMiB("Dirty:") + memoryMiB("Writeback:") < BUSY_MIB;
@@ -35,6 +36,15 @@ final class Machine {
                 throw new IllegalStateException("/proc/meminfo cannot be read", e);
             }
         });
+    }
+
+    /** A file system that discards the blocks of deleted files stalls the writes of the next run meanwhile. */
+    private static void sync() {
+        try {
+            new ProcessBuilder("sync").inheritIO().start().onExit().join();
+        } catch (IOException e) {
+            throw new IllegalStateException("sync cannot be run", e);
+        }
     }
 
     private static long memoryMiB(String key) throws IOException {

@@ -71,7 +71,7 @@ record Options(
               --connections N     idle connections; N/4 more are active                 [2000]
               --dir DIR           data, logs, results.jsonl, results.json               [it-tests/target/bench]
               --source-dir DIR    logs of the source, such as a tmpfs                   [below --dir]
-              --baseline DIR      another distribution, for catchup, produce and start  [none]
+              --baseline DIR      another distribution, such as the last release        [none]
               --heap SIZE         heap of Kagami                                        [its launcher's]
               --profile           a flight recording of each Kagami in DIR/profiles
               --report            measure nothing, print what DIR has

@@ -22,8 +22,8 @@ record ScaleRow(int mirrorPartitions, boolean scripted) implements Row {
     private static final int PER_TOPIC = 2;
     private static final Duration PATIENCE = Duration.ofMinutes(12);
     private static final Duration SOON = Duration.ofMillis(50);
-    /** On two slow cores, the JIT compiler works this long on what the start has queued. */
-    private static final Duration SETTLE = Duration.ofSeconds(20);
+    /** The first checkpoint, the first round of each sync and the JIT compiler still work on the start. */
+    private static final Duration SETTLE = Duration.ofSeconds(75);
 
     /** Includes one round of each sync. */
     private static final Duration IDLE = Duration.ofSeconds(60);

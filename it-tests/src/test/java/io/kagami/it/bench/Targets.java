@@ -16,6 +16,7 @@ final class Targets {
     private static final String ZSTD_6 = "catchup-zstd-6";
     private static final String SASL_SSL = "catchup-sasl-ssl-6";
     private static final String TINY = "catchup-tiny-6";
+    private static final String UNIFORM = "catchup-uniform-6";
     private static final String PRODUCE_16 = "produce-none-all-16k";
     private static final String PRODUCE_128 = "produce-none-all-128k";
     private static final String CONSUME = "consume-none";
@@ -107,6 +108,7 @@ final class Targets {
                 ZSTD_6,
                 SASL_SSL,
                 TINY,
+                UNIFORM,
                 PushRow.LOCAL.name(),
                 PushRow.DISTANT.name(),
                 VerifyRow.NAME,
@@ -118,6 +120,8 @@ final class Targets {
                 PACED,
                 ClusterRow.NAME,
                 ClusterCatchUpRow.NAME,
+                ClusterCatchUpRow.UNIFORM,
+                ClusterSteadyRow.NAME,
                 ClusterResumeRow.NAME,
                 ForwardRow.NAME,
                 CutRow.NAME,
@@ -150,6 +154,8 @@ final class Targets {
         cuts(all);
         brokers(all);
         cluster(all);
+        againstRelease(all, NONE_6, ClusterCatchUpRow.NAME);
+        againstRelease(all, UNIFORM, ClusterCatchUpRow.UNIFORM);
         largeCluster(all);
         sizes(all);
         return all;
@@ -291,10 +297,13 @@ final class Targets {
 
     private static void cluster(List<Target> all) {
         String row = ClusterRow.NAME;
-        all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 1, 1.5, row, "MB/s", Systems.KAFKA));
+        all.add(times(row + " MB/s against kafka", Side.AT_LEAST, 2.5, 4, row, "MB/s", Systems.KAFKA));
         all.add(times(row + " CPU against kafka", Side.AT_MOST, 0.9, 0.5, row, "broker CPU s/GiB", Systems.KAFKA));
         all.add(times(row + " RSS against kafka", Side.AT_MOST, 0.5, 0.25, row, "peak RSS MiB", Systems.KAFKA));
-        all.add(times(row + " outage against kafka", Side.AT_MOST, 1, 0.3, row, ClusterRow.OUTAGE, Systems.KAFKA));
+        all.add(times(row + " outage against kafka", Side.AT_MOST, 0.3, 0.1, row, ClusterRow.OUTAGE, Systems.KAFKA));
+        String steady = ClusterSteadyRow.NAME;
+        all.add(plain(
+                steady + " CPU against the source", Side.AT_MOST, 0.5, 0.15, "x", steady, ClusterSteadyRow.RATIO));
         String catchUp = ClusterCatchUpRow.NAME;
         all.add(times(catchUp + " MB/s against mm2", Side.AT_LEAST, 3, 6, catchUp, "MB/s", Systems.MM2));
         all.add(plain(catchUp + " peak RSS of a node", Side.AT_MOST, 384, 384, " MiB", catchUp, Trio.NODE_RSS));
@@ -304,14 +313,30 @@ final class Targets {
                 CLUSTER_STOP + " all written to", Side.AT_MOST, 10, 10, " s", CLUSTER_STOP, "written to after s"));
     }
 
+    /** The baseline of these is the release with format version 7. */
+    private static void againstRelease(List<Target> all, String one, String three) {
+        all.add(times(one + " MB/s against baseline", Side.AT_LEAST, 1.2, 1.2, one, "MB/s", Systems.BASELINE));
+        all.add(times(three + " MB/s against baseline", Side.AT_LEAST, 1.6, 2.5, three, "MB/s", Systems.BASELINE));
+        all.add(new Target(
+                three + " CPU against one baseline node",
+                Side.AT_MOST,
+                4,
+                2.5,
+                "x",
+                results -> combine(
+                        median(results, three, Systems.KAGAMI, "CPU s/GiB"),
+                        median(results, one, Systems.BASELINE, "CPU s/GiB"),
+                        (ours, theirs) -> ours / theirs)));
+    }
+
     private static void largeCluster(List<Target> all) {
         String row = CLUSTER_MANY;
         all.add(times(
-                row + " mirrored against kafka", Side.AT_MOST, 0.5, 0.2, row, ClusterScaleRow.FILLED, Systems.KAFKA));
+                row + " mirrored against kafka", Side.AT_MOST, 0.4, 0.2, row, ClusterScaleRow.FILLED, Systems.KAFKA));
         all.add(new Target(
                 row + " failover against kafka",
                 Side.AT_MOST,
-                0.15,
+                0.09,
                 0.05,
                 "x",
                 results -> combine(

@@ -4,6 +4,7 @@ import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.it.support.Checkout;
 import io.kagami.it.support.Ports;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -31,7 +32,12 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
     }
 
     static Trio start(String system, Lab lab, String kafkaHeap) throws IOException {
-        Trio cluster = system.equals(Systems.KAGAMI) ? kagami(lab) : kafka(lab, kafkaHeap);
+        Trio cluster =
+                switch (system) {
+                    case Systems.KAFKA -> kafka(lab, kafkaHeap);
+                    case Systems.BASELINE -> kagami(lab, lab.options().baseline(), system);
+                    default -> kagami(lab, Checkout.distribution(), system);
+                };
         try (Admin admin = cluster.admin()) {
             Wait.until(
                     "three brokers are active",
@@ -59,7 +65,7 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
         });
     }
 
-    private static Trio kagami(Lab lab) throws IOException {
+    private static Trio kagami(Lab lab, Path distribution, String system) throws IOException {
         List<String> controllers = IntStream.range(0, NODES)
                 .mapToObj(i -> "127.0.0.1:" + Ports.free())
                 .toList();
@@ -69,10 +75,10 @@ record Trio(List<Integer> ports, List<Long> pids, Step stop) implements AutoClos
         List<KagamiServer> nodes = new ArrayList<>();
         for (int id = 1; id <= NODES; id++) {
             nodes.add(KagamiServer.spawned(
-                    Checkout.distribution(),
-                    lab.dir("kagami-node-" + id),
+                    distribution,
+                    lab.dir(system + "-node-" + id),
                     lab.options(),
-                    "node-" + id,
+                    system + "-node-" + id,
                     lab.options().heap(),
                     Map.of(
                             "node.id",

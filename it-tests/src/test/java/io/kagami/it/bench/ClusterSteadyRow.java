@@ -1,0 +1,117 @@
+package io.kagami.it.bench;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+
+/** A standby's ordinary day: three nodes mirror small batches in many partitions from three Kafka nodes. Both clusters have three replicas. */
+record ClusterSteadyRow() implements Row {
+    static final String NAME = "cluster-steady";
+    static final String RATIO = "CPU against the source alone";
+
+    private static final String TOPIC = "steady";
+    private static final int PARTITIONS = 600;
+    private static final int RECORDS_PER_SECOND = 500;
+    private static final int RECORD_BYTES = 300;
+    private static final Duration WARM_UP = Duration.ofSeconds(90);
+    private static final Duration WINDOW = Duration.ofSeconds(20);
+
+    @Override
+    public String name() {
+        return NAME;
+    }
+
+    @Override
+    public List<String> systems() {
+        return List.of(Systems.KAGAMI);
+    }
+
+    @Override
+    public boolean supportsBaseline() {
+        return true;
+    }
+
+    @Override
+    public boolean ofTargets() {
+        return true;
+    }
+
+    @Override
+    public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
+        lab.quiet();
+        Map<String, Double> figures = new LinkedHashMap<>();
+        try (Trio source = Trio.start(Systems.KAFKA, lab);
+                KafkaProducer<byte[], byte[]> producer =
+                        Payloads.producer(source.bootstrap(), Map.of("enable.idempotence", true))) {
+            source.create(new NewTopic(TOPIC, PARTITIONS, (short) Trio.NODES));
+            Load load = new Load(producer);
+            load.run(WARM_UP);
+            double alone = load.percent(List.of(source)).get(0);
+            try (Trio standby = Trio.start(system, lab);
+                    HighWatermarks mirrored = HighWatermarks.connect(standby.ports())) {
+                KagamiServer.mirror(standby.bootstrap(), Map.of("bootstrap.servers", source.bootstrap()), TOPIC);
+                load.run(WARM_UP);
+                List<Double> both = load.percent(List.of(source, standby));
+                figures.put("CPU %", both.get(1));
+                figures.put("source alone CPU %", alone);
+                figures.put("source while mirrored CPU %", both.get(0));
+                figures.put(RATIO, both.get(1) / alone);
+                figures.put("lag records", (double) (load.sent - mirrored.sum(List.of(TOPIC), PARTITIONS)));
+                figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(standby.pids()));
+            }
+        }
+        return figures;
+    }
+
+    /** Sends records to the partitions in turn, at a fixed rate. */
+    private static final class Load {
+        private final KafkaProducer<byte[], byte[]> producer;
+        private final List<byte[]> values = Payloads.values(RECORD_BYTES);
+        private final AtomicReference<Exception> refusal = new AtomicReference<>();
+        private long sent;
+
+        Load(KafkaProducer<byte[], byte[]> producer) {
+            this.producer = producer;
+        }
+
+        void run(Duration time) {
+            long began = System.nanoTime();
+            for (long i = 0; i < time.toSeconds() * RECORDS_PER_SECOND; i++) {
+                LockSupport.parkNanos(began + i * 1_000_000_000L / RECORDS_PER_SECOND - System.nanoTime());
+                producer.send(
+                        new ProducerRecord<>(
+                                TOPIC, (int) (sent % PARTITIONS), null, values.get((int) (sent % values.size()))),
+                        (metadata, error) -> refusal.compareAndSet(null, error));
+                sent++;
+            }
+            if (refusal.get() != null) {
+                throw new IllegalStateException("the source has refused a record", refusal.get());
+            }
+        }
+
+        /** Each cluster's share of a core under the load. */
+        List<Double> percent(List<Trio> clusters) {
+            List<Double> before = cpuSeconds(clusters);
+            long began = System.nanoTime();
+            run(WINDOW);
+            double seconds = Wait.secondsSince(began);
+            List<Double> after = cpuSeconds(clusters);
+            return IntStream.range(0, clusters.size())
+                    .mapToObj(i -> 100 * (after.get(i) - before.get(i)) / seconds)
+                    .toList();
+        }
+
+        private static List<Double> cpuSeconds(List<Trio> clusters) {
+            return clusters.stream()
+                    .map(cluster -> cluster.sum(ProcessUse::cpuSeconds))
+                    .toList();
+        }
+    }
+}
