@@ -98,6 +98,14 @@ public interface LogView {
         return read(offset, upperOffset, bytesMax, atLeastOne);
     }
 
+    /**
+     * As {@link #read} up to the log end, but from the memory of one {@linkplain PartitionLog#appendUncached uncached append}. Empty if the
+     * offset is not there, or if its batches are {@code verified} and corrupt.
+     */
+    default Optional<MemorySlice> readRecent(long offset, int bytesMax, boolean atLeastOne, boolean verified) {
+        return Optional.empty();
+    }
+
     /** As {@link #readVerified}, for the repair of another replica. It returns the placeholders of pending ranges instead of failing. */
     default Optional<LogSlice> readForRepair(long offset, long upperOffset, int bytesMax) {
         return readVerified(offset, upperOffset, bytesMax, true);

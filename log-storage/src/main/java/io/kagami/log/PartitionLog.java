@@ -14,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -59,6 +60,11 @@ public interface PartitionLog {
 
     /** As {@link #appendMirroredUpTo}, for batches that are not read soon. They may bypass the page cache. */
     default Optional<Appended> appendBacklog(int leaderEpoch, ByteBuffer batches) {
+        return appendUncached(leaderEpoch, batches, CompletableFuture.completedFuture(null));
+    }
+
+    /** As {@link #appendBacklog}. Batches that bypass the page cache {@linkplain LogView#readRecent stay in memory} until the stage completes. */
+    default Optional<Appended> appendUncached(int leaderEpoch, ByteBuffer batches, CompletionStage<?> keptUntil) {
         return appendMirroredUpTo(leaderEpoch, batches);
     }
 

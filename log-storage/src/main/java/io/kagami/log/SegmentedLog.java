@@ -22,6 +22,7 @@ import io.kagami.log.core.ProducerTable.Aborted;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskSpace;
+import io.kagami.log.disk.WriteBuffer;
 import io.kagami.log.segment.BatchScan;
 import io.kagami.log.segment.FileNames;
 import io.kagami.log.segment.Segment;
@@ -64,6 +65,7 @@ final class SegmentedLog implements PartitionLog {
     private long startOffset;
     private long endOffset;
     private EpochHistory epochs;
+    private RecentAppends recent = RecentAppends.NONE;
     private volatile ProducerTable producers;
     private final ProducerSnapshots snapshots;
     private volatile SegmentedView view;
@@ -211,15 +213,16 @@ final class SegmentedLog implements PartitionLog {
 
     @Override
     public Optional<Appended> appendMirroredUpTo(int leaderEpoch, ByteBuffer batches) {
-        return appendCopy(leaderEpoch, batches, true);
+        return appendCopy(leaderEpoch, batches, null);
     }
 
     @Override
-    public Optional<Appended> appendBacklog(int leaderEpoch, ByteBuffer batches) {
-        return appendCopy(leaderEpoch, batches, false);
+    public Optional<Appended> appendUncached(int leaderEpoch, ByteBuffer batches, CompletionStage<?> keptUntil) {
+        return appendCopy(leaderEpoch, batches, keptUntil);
     }
 
-    private Optional<Appended> appendCopy(int leaderEpoch, ByteBuffer batches, boolean cached) {
+    /** @param keptUntil null to write through the page cache */
+    private Optional<Appended> appendCopy(int leaderEpoch, ByteBuffer batches, CompletionStage<?> keptUntil) {
         requireOnline();
         long maxTimestampMs = 0;
         long next = endOffset;
@@ -240,7 +243,7 @@ final class SegmentedLog implements PartitionLog {
         long baseOffset = batches.hasRemaining() ? BatchHeader.baseOffset(batches, batches.position()) : endOffset;
         return Optional.of(
                 fitsActiveSegment(batches.remaining(), next - 1, maxTimestampMs)
-                        ? writeWithoutRoll(batches, baseOffset, cached)
+                        ? writeWithoutRoll(batches, baseOffset, keptUntil)
                         : write(batches, baseOffset));
     }
 
@@ -270,10 +273,10 @@ final class SegmentedLog implements PartitionLog {
                 && active.ageMs(maxTimestampMs, clock.millis()) <= options.rollMs(active.baseOffset());
     }
 
-    private Appended writeWithoutRoll(ByteBuffer batches, long baseOffset, boolean cached) {
+    private Appended writeWithoutRoll(ByteBuffer batches, long baseOffset, CompletionStage<?> keptUntil) {
         int bytes = batches.remaining();
         try {
-            writeRun(batches, batches.position(), batches.limit(), cached);
+            writeRun(batches, batches.position(), batches.limit(), keptUntil);
         } catch (IOException | InternalError e) {
             throw goOffline(Fence.APPEND, e);
         }
@@ -347,7 +350,7 @@ final class SegmentedLog implements PartitionLog {
                 long last = BatchHeader.lastOffset(batches, at);
                 boolean full = chain.isFullFor(at - runStart, entries, size, last, nowMs, options);
                 if (full || chain.isDue(BatchHeader.maxTimestamp(batches, at), nowMs, options)) {
-                    writeRun(batches, runStart, at, true);
+                    writeRun(batches, runStart, at, null);
                     chain.rollFor(batches, at, endOffset, nowMs);
                     snapshots.take(endOffset, producers);
                     active = chain.active();
@@ -362,7 +365,7 @@ final class SegmentedLog implements PartitionLog {
                 since += size;
                 at += size;
             }
-            writeRun(batches, runStart, limit, true);
+            writeRun(batches, runStart, limit, null);
         } catch (IOException | InternalError e) {
             throw goOffline(Fence.APPEND, e);
         }
@@ -371,12 +374,15 @@ final class SegmentedLog implements PartitionLog {
         return new Appended(baseOffset, endOffset, limit - start);
     }
 
-    private void writeRun(ByteBuffer batches, int from, int to, boolean cached) throws IOException {
+    private void writeRun(ByteBuffer batches, int from, int to, CompletionStage<?> keptUntil) throws IOException {
         if (from == to) {
             return;
         }
         Segment active = chain.active();
-        active.write(batches.duplicate().position(from).limit(to), cached);
+        Optional<WriteBuffer> copy =
+                active.write(batches.duplicate().position(from).limit(to), keptUntil == null);
+        copy.ifPresent(buffer -> keptUntil.whenComplete((done, failure) -> buffer.release()));
+        long firstOffset = endOffset;
         int position = active.size();
         for (int at = from; at < to; ) {
             int size = BatchHeader.sizeInBytes(batches, at);
@@ -391,6 +397,7 @@ final class SegmentedLog implements PartitionLog {
             at += size;
         }
         active.publish(position);
+        copy.ifPresent(buffer -> recent = recent.plus(firstOffset, endOffset, buffer));
     }
 
     /** Between appends; the snapshot is all that tells of the producers once the segments before it are deleted. */
@@ -427,6 +434,7 @@ final class SegmentedLog implements PartitionLog {
             return;
         }
         long bytesBefore = chain.sizeInBytes();
+        recent = RecentAppends.NONE;
         try {
             // the cut may fall into a batch or into missing offsets; it does not go below the segment
             recovery.lowerTo(chain.baseOffsetAt(newEnd), newEnd);
@@ -470,6 +478,7 @@ final class SegmentedLog implements PartitionLog {
         if (offset < 0) {
             throw new IllegalArgumentException("log " + name + " cannot start at " + offset);
         }
+        recent = RecentAppends.NONE;
         try {
             digests.removeAbove(offset);
             recovery.lowerTo(0, offset); // half way there, the log may end anywhere
@@ -895,7 +904,8 @@ final class SegmentedLog implements PartitionLog {
                 cleaning.replacedTo(),
                 digests.at(startOffset),
                 damage.within(startOffset, endOffset),
-                integrity);
+                integrity,
+                recent);
     }
 
     void requireOnline() {

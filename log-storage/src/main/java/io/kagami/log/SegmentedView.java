@@ -46,6 +46,7 @@ final class SegmentedView implements LogView {
     private final Optional<StartDigest> startDigest;
     private final List<DamagedRange> damage;
     private final LogIntegrity integrity;
+    private final RecentAppends recent;
 
     SegmentedView(
             LogName name,
@@ -61,7 +62,8 @@ final class SegmentedView implements LogView {
             long replacedTo,
             Optional<StartDigest> startDigest,
             List<DamagedRange> damage,
-            LogIntegrity integrity) {
+            LogIntegrity integrity,
+            RecentAppends recent) {
         this.name = name;
         this.segments = segments;
         this.lastSegmentBytes = segments.last().size();
@@ -78,6 +80,7 @@ final class SegmentedView implements LogView {
         this.startDigest = startDigest;
         this.damage = damage;
         this.integrity = integrity;
+        this.recent = recent;
     }
 
     @Override
@@ -231,6 +234,13 @@ final class SegmentedView implements LogView {
     @Override
     public Optional<LogSlice> readForRepair(long offset, long upperOffset, int bytesMax) {
         return read(offset, upperOffset, bytesMax, true, true);
+    }
+
+    @Override
+    public Optional<MemorySlice> readRecent(long offset, int bytesMax, boolean atLeastOne, boolean verified) {
+        return offset < startOffset || !damageIn(offset, endOffset).isEmpty()
+                ? Optional.empty()
+                : recent.read(offset, bytesMax, atLeastOne, verified);
     }
 
     /** Ends a read before the next pending range, because a client would skip its placeholders. */

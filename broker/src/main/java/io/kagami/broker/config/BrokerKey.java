@@ -139,7 +139,7 @@ public enum BrokerKey {
             "Maximum time that a follower's fetch waits for new records."),
     REPLICA_FETCH_BYTES(
             "replica.fetch.max.bytes",
-            "1048576",
+            "4194304",
             ints(0),
             Update.READ_ONLY,
             "Bytes per partition in a follower's fetch. A larger first batch is still returned."),

@@ -1,6 +1,7 @@
 package io.kagami.broker.partition;
 
 import io.kagami.broker.core.replication.Divergence;
+import io.kagami.log.Appended;
 import io.kagami.log.LogView;
 import io.kagami.log.LogView.EpochEnd;
 import io.kagami.log.PartitionLog;
@@ -10,6 +11,7 @@ import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import org.apache.kafka.common.errors.CorruptRecordException;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
@@ -81,8 +83,8 @@ public record LeaderResponse(
                 startDigest);
     }
 
-    /** On the partition's loop. */
-    void applyTo(PartitionLog log, ReplicaRole role) {
+    /** On the partition's loop. The records may bypass the page cache if they are {@code uncached}. */
+    void applyTo(PartitionLog log, ReplicaRole role, boolean uncached) {
         if (outOfRange) {
             log.restartAt(startOffset);
             role.replaced(log.view());
@@ -91,7 +93,7 @@ public record LeaderResponse(
             truncate(log, role);
             role.replaced(log.view());
         } else {
-            append(log, role);
+            append(log, role, uncached);
             LogView view = log.view();
             role.replicated(view, highWatermark);
             keepDigest(log);
@@ -121,7 +123,7 @@ public record LeaderResponse(
         }
     }
 
-    private void append(PartitionLog log, ReplicaRole role) {
+    private void append(PartitionLog log, ReplicaRole role, boolean uncached) {
         Walk walk = BatchWalker.walk(records, true);
         // If two batches overlap, the earlier one may be the misplaced one. The leader verifies a repeated fetch.
         if (walk.fault() != null
@@ -140,7 +142,10 @@ public record LeaderResponse(
             role.replaced(log.view());
         }
         ByteBuffer whole = records.duplicate().limit(records.position() + walk.validBytes());
-        if (log.appendReplicated(leaderEpoch, whole, removedEnd).isEmpty()) {
+        Optional<Appended> appended = uncached && removedEnd <= log.view().endOffset()
+                ? log.appendBacklog(leaderEpoch, whole)
+                : log.appendReplicated(leaderEpoch, whole, removedEnd);
+        if (appended.isEmpty()) {
             throw new CorruptRecordException("The leader of " + log.name() + " in epoch " + leaderEpoch
                     + " sent a batch of the later epoch " + walk.maxEpoch());
         }

@@ -478,12 +478,14 @@ final class LocalPartition implements Replica {
 
     @Override
     public CompletionStage<AppendOutcome> appendMirrored(long expectedEndOffset, ByteBuffer batches) {
-        return onLoop(() -> mirrorWrites.append(expectedEndOffset, batches));
+        return onLoop(() -> mirrorWrites.append(expectedEndOffset, batches))
+                .thenCompose(outcome -> space.pace(this, outcome.position().endOffset(), outcome));
     }
 
     @Override
     public CompletionStage<Position> appendRestored(long expectedEndOffset, ByteBuffer batches, long removedOffset) {
-        return change(() -> mirrorWrites.appendRestored(expectedEndOffset, batches, removedOffset));
+        return change(() -> mirrorWrites.appendRestored(expectedEndOffset, batches, removedOffset))
+                .thenCompose(position -> space.pace(this, position.endOffset(), position));
     }
 
     @Override

@@ -105,7 +105,8 @@ final class MirrorWrites {
         if (bytes == 0 && result == Result.NO_SPACE) {
             return outcome(result);
         }
-        Appended appended = space.appendMirrored(partition, log, batches, bytes).orElse(null);
+        Appended appended =
+                space.appendMirrored(partition, log, batches, bytes, sourceEnd).orElse(null);
         if (appended == null) {
             return outcome(Result.EPOCH_TOO_LOW);
         }

@@ -267,7 +267,7 @@ public final class ReplicaRole {
         update(replica -> replica.repaired(view.lastStableOffset()));
     }
 
-    /** Whether the follower's last fetch had the same offset, as it has after a corrupt response. Ask before {@link #onFetch}. */
+    /** Whether the follower's last fetch had the same offset below the log end, as it has after a corrupt response. Ask before {@link #onFetch}. */
     public synchronized boolean isRepeated(FollowerFetch fetch) {
         return state != null && state.isRepeated(fetch);
     }

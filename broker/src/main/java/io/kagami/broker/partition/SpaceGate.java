@@ -8,8 +8,11 @@ import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.disk.DiskSpace;
 import io.kagami.log.disk.SpaceFloor.Writer;
+import io.kagami.protocol.platform.Platform;
 import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.apache.kafka.common.errors.KafkaStorageException;
@@ -21,6 +24,14 @@ import org.apache.kafka.common.errors.KafkaStorageException;
 final class SpaceGate {
     /** By default, only a catch-up fetches so much of one partition. */
     private static final int BACKLOG_BYTES_MIN = 2 << 20;
+
+    /** Smaller appends always use the page cache, because a direct write waits for the disk. */
+    private static final int UNCACHED_BYTES_MIN = 128 << 10;
+
+    /** A source that is faster than the followers would otherwise push them out of the ISR, and their records out of memory. */
+    private static final long UNREPLICATED_BYTES_MAX = 32 << 20;
+
+    private static final long BACKPRESSURE_MS = 500;
 
     /** How long after a disk was full the records of mirror topics can still be deleted, so that a command for many partitions can finish. */
     private static final long DELETION_GRACE_MS = 600_000;
@@ -71,9 +82,10 @@ final class SpaceGate {
 
     /** As {@link #produce}, for handed-over batches, which keep their offsets. */
     void restore(Replica replica, PartitionLog log, ByteBuffer batches, long removedOffset) {
-        lead(replica, log, batches.remaining(), () -> log.appendReplicated(
+        Appended appended = lead(replica, log, batches.remaining(), () -> log.appendReplicated(
                         replica.leaderEpoch(), batches, removedOffset)
                 .orElseThrow());
+        countUntilReplicated(replica, appended);
     }
 
     private Appended lead(Replica replica, PartitionLog log, int bytes, Supplier<Appended> append) {
@@ -99,24 +111,55 @@ final class SpaceGate {
         return space.claim(Writer.LEADER, bytes) ? bytes : 0;
     }
 
-    /** As {@link PartitionLog#appendMirroredUpTo}, for the bytes that were claimed. */
-    Optional<Appended> appendMirrored(Replica replica, PartitionLog log, ByteBuffer batches, int bytes) {
+    /**
+     * As {@link PartitionLog#appendMirroredUpTo}, for the bytes that were claimed. A backlog bypasses the page cache, and the followers get it
+     * from memory.
+     *
+     * @param sourceEnd the source's log end offset, or -1
+     */
+    Optional<Appended> appendMirrored(
+            Replica replica, PartitionLog log, ByteBuffer batches, int bytes, long sourceEnd) {
         ByteBuffer claimed = batches.slice(batches.position(), bytes);
-        // Followers would have to read the batches back from the disk.
         boolean uncached =
-                bytes >= BACKLOG_BYTES_MIN && replica.role().image().replicas().size() == 1;
+                bytes >= BACKLOG_BYTES_MIN || (bytes >= UNCACHED_BYTES_MIN && isFarBehind(claimed, sourceEnd));
         int epoch = replica.leaderEpoch();
-        Optional<Appended> appended = write(
-                log.space(),
-                bytes,
-                () -> uncached ? log.appendBacklog(epoch, claimed) : log.appendMirroredUpTo(epoch, claimed));
-        long copiesBytes = (long) bytes * followers(replica);
-        if (appended.isPresent() && copiesBytes > 0) {
-            unreplicatedBytes.addAndGet(copiesBytes);
-            replica.committed(replica.tenure(), appended.get().endOffset(), REPLICATION_TIMEOUT_MS)
-                    .whenComplete((committed, abandoned) -> unreplicatedBytes.addAndGet(-copiesBytes));
+        CompletableFuture<Void> replicated = new CompletableFuture<>();
+        Optional<Appended> appended = Optional.empty();
+        try {
+            appended = write(
+                    log.space(),
+                    bytes,
+                    () -> uncached
+                            ? log.appendUncached(epoch, claimed, replicated)
+                            : log.appendMirroredUpTo(epoch, claimed));
+            return appended;
+        } finally {
+            appended.ifPresentOrElse(
+                    done -> countUntilReplicated(replica, done).thenRun(() -> replicated.complete(null)),
+                    () -> replicated.complete(null));
         }
-        return appended;
+    }
+
+    /** Whether the source has at least as much again, as estimated from the first batch. */
+    private static boolean isFarBehind(ByteBuffer batches, long sourceEnd) {
+        double offsetsPerByte = (BatchHeader.lastOffsetDelta(batches, 0) + 1.0) / BatchHeader.sizeInBytes(batches, 0);
+        return sourceEnd - BatchHeader.baseOffset(batches, 0) >= 2 * offsetsPerByte * batches.limit();
+    }
+
+    /** Completes when the append is committed, or the leader has stopped waiting for that. */
+    private CompletionStage<?> countUntilReplicated(Replica replica, Appended appended) {
+        long copiesBytes = (long) appended.bytes() * followers(replica);
+        unreplicatedBytes.addAndGet(copiesBytes);
+        return replica.committed(replica.tenure(), appended.endOffset(), REPLICATION_TIMEOUT_MS)
+                .handle((committed, abandoned) -> unreplicatedBytes.addAndGet(-copiesBytes));
+    }
+
+    /** Delays the result of a mirror's append until it is committed, for a bounded time, while this node is far ahead of its followers. */
+    <T> CompletionStage<T> pace(Replica replica, long endOffset, T result) {
+        return unreplicatedBytes.get() <= UNREPLICATED_BYTES_MAX
+                ? CompletableFuture.completedFuture(result)
+                : replica.committed(replica.tenure(), endOffset, BACKPRESSURE_MS)
+                        .handle((done, notYet) -> result);
     }
 
     /**
@@ -128,7 +171,7 @@ final class SpaceGate {
         ReplicaRole role = replica.role();
         int bytes = response.records().remaining();
         if (bytes == 0 || OwnTopics.contains(replica.topic()) || onlyControl(response.records())) {
-            response.applyTo(log, role);
+            response.applyTo(log, role, false);
             return;
         }
         DiskSpace space = log.space();
@@ -136,11 +179,18 @@ final class SpaceGate {
                 || (disks.needs(node.id(), replica.id(), role.image(), role.minIsr())
                         && space.claim(Writer.NEEDED_FOLLOWER, bytes));
         if (!claimed) {
-            response.withoutRecords().applyTo(log, role);
+            response.withoutRecords().applyTo(log, role, false);
             throw refusal(replica, space);
         }
         try {
-            response.applyTo(log, role);
+            // Nobody reads the records of a follower that serves no consumers.
+            response.applyTo(
+                    log,
+                    role,
+                    bytes
+                            >= (role.lease().isHeld(replica.leaderEpoch(), Platform.nanoTime())
+                                    ? BACKLOG_BYTES_MIN
+                                    : UNCACHED_BYTES_MIN));
         } finally {
             space.release(bytes);
         }

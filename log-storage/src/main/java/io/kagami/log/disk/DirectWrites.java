@@ -7,6 +7,7 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -26,16 +27,20 @@ final class DirectWrites {
     private static final int BLOCK_BYTES = 4096;
 
     /** A direct write blocks its partition loop, so a disk that needs more than {@link #SAMPLE_NANOS_MAX} for this is left to the page cache for a while. */
-    private static final int SAMPLE_BYTES = 256 << 20;
+    private static final int SAMPLE_BYTES = 64 << 20;
 
     private static final long SAMPLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
-    static final long SUSPENSION_NANOS = TimeUnit.MINUTES.toNanos(1);
+    /** A suspension doubles while the disk stays slow, so that one stall costs little. */
+    static final long SUSPENSION_NANOS_MIN = TimeUnit.SECONDS.toNanos(4);
+
+    private static final long SUSPENSION_NANOS_MAX = TimeUnit.MINUTES.toNanos(1);
 
     private final LongSupplier nanoTime;
     private final boolean supported;
     private final AlignedBuffers buffers;
     private volatile long resumeNanos;
+    private long suspensionNanos = SUSPENSION_NANOS_MIN;
     private long sampleBytes;
     private long sampleNanos;
 
@@ -68,18 +73,34 @@ final class DirectWrites {
         return FileChannel.open(file, StandardOpenOption.READ);
     }
 
-    /** As {@link DiskFile#write}, at the end of the file. */
-    void append(DiskFile file, ByteBuffer source, long position) throws IOException {
-        int bytes = source.remaining();
+    /** See {@link DiskFile#writeUncached}. */
+    Optional<WriteBuffer> append(DiskFile file, ByteBuffer source, long position) throws IOException {
+        Optional<WriteBuffer> copy = supported && nanoTime.getAsLong() - resumeNanos >= 0
+                ? buffers.copyOf(source, (int) (position % BLOCK_BYTES))
+                : Optional.empty();
+        if (copy.isEmpty()) {
+            file.write(source, position);
+            return copy;
+        }
+        try {
+            writeAligned(file, copy.get().bytes(), position);
+            return copy;
+        } catch (IOException | RuntimeException | Error e) {
+            copy.get().release();
+            throw e;
+        }
+    }
+
+    private void writeAligned(DiskFile file, ByteBuffer bytes, long position) throws IOException {
         int done = 0;
         int head = Math.floorMod(-position, BLOCK_BYTES);
-        int blocks = (bytes - head) / BLOCK_BYTES;
-        if (supported && blocks > 0 && nanoTime.getAsLong() - resumeNanos >= 0) {
-            file.write(source.slice(source.position(), head), position);
-            ByteBuffer whole = source.slice(source.position() + head, blocks * BLOCK_BYTES);
-            done = head + writeBlocks(file.path(), whole, position + head);
+        int blocks = (bytes.limit() - head) / BLOCK_BYTES;
+        if (blocks > 0) {
+            file.write(bytes.slice(0, head), position);
+            // After a short write, the buffered write of the rest reports the cause.
+            done = head + writeBlocks(file.path(), bytes.slice(head, blocks * BLOCK_BYTES), position + head);
         }
-        file.write(source.slice(source.position() + done, bytes - done), position + done);
+        file.write(bytes.position(done), position + done);
     }
 
     /** Returns the number of leading bytes that were written. */
@@ -93,29 +114,14 @@ final class DirectWrites {
         }
         try (channel) {
             // If the directory was replaced, the name belongs to another file.
-            return channel.size() == position ? copy(blocks, channel, position) : 0;
+            if (channel.size() != position) {
+                return 0;
+            }
+            long beganNanos = nanoTime.getAsLong();
+            int done = channel.write(blocks, position);
+            onWritten(done, beganNanos, nanoTime.getAsLong());
+            return done;
         }
-    }
-
-    /** Never waits for a buffer, because a hung disk may hold them all. */
-    private int copy(ByteBuffer blocks, FileChannel channel, long position) throws IOException {
-        ByteBuffer buffer = buffers.take().orElse(null);
-        if (buffer == null) {
-            return 0;
-        }
-        long beganNanos = nanoTime.getAsLong();
-        int done = 0;
-        try {
-            // After a short write, the buffered write of the rest reports the cause.
-            do {
-                buffer.clear().put(blocks.slice(done, Math.min(buffer.capacity(), blocks.limit() - done)));
-                done += channel.write(buffer.flip(), position + done);
-            } while (done < blocks.limit() && !buffer.hasRemaining());
-        } finally {
-            buffers.giveBack(buffer);
-        }
-        onWritten(done, beganNanos, nanoTime.getAsLong());
-        return done;
     }
 
     private synchronized void onWritten(int bytes, long beganNanos, long nowNanos) {
@@ -123,7 +129,11 @@ final class DirectWrites {
         sampleNanos += nowNanos - beganNanos;
         boolean slow = sampleNanos > SAMPLE_NANOS_MAX;
         if (slow) {
-            resumeNanos = nowNanos + SUSPENSION_NANOS;
+            resumeNanos = nowNanos + suspensionNanos;
+            LOG.info("Direct writes are slow, and suspended for {} ms", TimeUnit.NANOSECONDS.toMillis(suspensionNanos));
+            suspensionNanos = Math.min(SUSPENSION_NANOS_MAX, 2 * suspensionNanos);
+        } else if (sampleBytes >= SAMPLE_BYTES) {
+            suspensionNanos = SUSPENSION_NANOS_MIN;
         }
         if (slow || sampleBytes >= SAMPLE_BYTES) {
             sampleBytes = 0;

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
+import java.util.Optional;
 
 /** One open file. One writer; {@link #channel()} is for readers of any thread. */
 public interface DiskFile extends Closeable {
@@ -34,9 +35,14 @@ public interface DiskFile extends Closeable {
     /** Writes all bytes between position and limit at a byte position of the file, or throws. */
     void write(ByteBuffer source, long position) throws IOException;
 
-    /** As {@link #write}, at the end of a segment file, for bytes that are not read soon. They may bypass the page cache. */
-    default void writeUncached(ByteBuffer source, long position) throws IOException {
+    /**
+     * As {@link #write}, at the end of a segment file, but the bytes may bypass the page cache.
+     *
+     * @return if they did, the copy from which they were written, which the caller must release
+     */
+    default Optional<WriteBuffer> writeUncached(ByteBuffer source, long position) throws IOException {
         write(source, position);
+        return Optional.empty();
     }
 
     /** Cuts the file to a size; never extends it. */

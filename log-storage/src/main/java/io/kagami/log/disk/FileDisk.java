@@ -13,6 +13,7 @@ import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
@@ -239,8 +240,8 @@ public final class FileDisk implements Disk {
         }
 
         @Override
-        public void writeUncached(ByteBuffer source, long position) throws IOException {
-            disk.directWrites(path.getParent().getParent()).append(this, source, position);
+        public Optional<WriteBuffer> writeUncached(ByteBuffer source, long position) throws IOException {
+            return disk.directWrites(path.getParent().getParent()).append(this, source, position);
         }
 
         @Override

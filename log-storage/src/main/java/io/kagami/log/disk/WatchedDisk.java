@@ -5,6 +5,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 
 /** A disk whose calls a {@link DiskWatch} sees. It does not see what is read directly from {@link DiskFile#channel}. */
 public final class WatchedDisk implements Disk {
@@ -146,8 +147,8 @@ public final class WatchedDisk implements Disk {
         }
 
         @Override
-        public void writeUncached(ByteBuffer source, long position) throws IOException {
-            run("write", path(), () -> file.writeUncached(source, position));
+        public Optional<WriteBuffer> writeUncached(ByteBuffer source, long position) throws IOException {
+            return watch.call("write", path(), () -> file.writeUncached(source, position));
         }
 
         @Override

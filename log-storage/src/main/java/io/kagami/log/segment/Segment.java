@@ -6,6 +6,7 @@ import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileReason;
+import io.kagami.log.disk.WriteBuffer;
 import io.kagami.log.index.OffsetIndex;
 import io.kagami.log.index.TimeIndex;
 import java.io.IOException;
@@ -13,6 +14,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -308,10 +310,10 @@ public final class Segment {
         write(batches, true);
     }
 
-    /** @param cached false if the bytes may bypass the page cache */
-    public void write(ByteBuffer batches, boolean cached) throws IOException {
+    /** @param cached if false, see {@link DiskFile#writeUncached} */
+    public Optional<WriteBuffer> write(ByteBuffer batches, boolean cached) throws IOException {
         try {
-            files.write(batches, size, cached);
+            return files.write(batches, size, cached);
         } catch (IOException e) {
             throw new IOException(
                     "cannot write " + batches.remaining() + " bytes at " + size + " of " + path() + ": "

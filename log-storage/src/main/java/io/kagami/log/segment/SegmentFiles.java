@@ -5,6 +5,7 @@ import io.kagami.log.disk.DiskAction;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileCache;
 import io.kagami.log.disk.FileReason;
+import io.kagami.log.disk.WriteBuffer;
 import io.kagami.log.index.OffsetIndex;
 import io.kagami.log.index.TimeIndex;
 import java.io.Closeable;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
@@ -174,16 +176,18 @@ final class SegmentFiles implements FileCache.Entry {
         }
     }
 
-    void write(ByteBuffer batches, int position, boolean cached) throws IOException {
+    Optional<WriteBuffer> write(ByteBuffer batches, int position, boolean cached) throws IOException {
         int end = position + batches.remaining();
         requireLease();
         try {
+            Optional<WriteBuffer> copy = Optional.empty();
             if (cached) {
                 log.write(batches, position);
             } else {
-                log.writeUncached(batches, position);
+                copy = log.writeUncached(batches, position);
             }
             writtenBytes = end;
+            return copy;
         } finally {
             release();
         }

@@ -4,11 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.kagami.log.ForwardingDisk.ForwardingFile;
+import io.kagami.log.OnDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -16,10 +20,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.extension.AnnotatedElementContext;
-import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.io.TempDirFactory;
 
 class DirectWritesTest {
     private static final int BLOCK = 4096;
@@ -33,14 +34,6 @@ class DirectWritesTest {
     private long stepNanos;
     private DirectWrites writes = new DirectWrites(true, buffers, () -> nowNanos += stepNanos);
     private CountingFile file;
-
-    /** This module's temporary directory is a tmpfs, which gets no direct I/O. */
-    static final class OnDisk implements TempDirFactory {
-        @Override
-        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext context) throws IOException {
-            return Files.createTempDirectory(Path.of("target"), "direct");
-        }
-    }
 
     /** Counts the bytes that go through the page cache. */
     private static final class CountingFile extends ForwardingFile {
@@ -74,7 +67,10 @@ class DirectWritesTest {
         ByteBuffer source = ByteBuffer.wrap(content).position(3);
         long position = file.size();
         file.cachedBytes = 0;
-        writes.append(file, source, position);
+        writes.append(file, source, position).ifPresent(copy -> {
+            assertThat(copy.bytes()).isEqualTo(source);
+            copy.release();
+        });
 
         ByteBuffer read = ByteBuffer.allocate(bytes + 1);
         assertThat(file.read(read, position)).isEqualTo(bytes);
@@ -108,20 +104,40 @@ class DirectWritesTest {
         assertThat(append(BLOCK)).isZero();
         stepNanos = 0;
         assertThat(append(BLOCK)).isEqualTo(BLOCK);
-        nowNanos += DirectWrites.SUSPENSION_NANOS;
+        nowNanos += DirectWrites.SUSPENSION_NANOS_MIN;
         assertThat(append(BLOCK)).isZero();
     }
 
     @Test
     void aWriteDoesNotWaitForBuffersThatOtherDisksHold() throws IOException {
         assumeTrue(DirectWrites.isSupported(directory));
-        List<ByteBuffer> held = Stream.generate(() -> buffers.take().orElseThrow())
-                .limit(AlignedBuffers.COUNT)
+        ByteBuffer half = ByteBuffer.allocate(AlignedBuffers.ARENA_BYTES / 2);
+        List<WriteBuffer> held = Stream.generate(() -> buffers.copyOf(half, 0).orElseThrow())
+                .limit(2 * AlignedBuffers.ARENAS_MAX)
                 .toList();
         assertThat(append(BLOCK)).isEqualTo(BLOCK);
-        buffers.giveBack(held.get(0));
+        held.get(0).release();
         assertThat(append(BLOCK)).isZero();
         assertThat(append(BLOCK)).isZero();
+    }
+
+    @Test
+    void buffersInUseNeverOverlap() {
+        Map<WriteBuffer, ByteBuffer> held = new LinkedHashMap<>();
+        for (int i = 0; i < 300; i++) {
+            byte[] content = new byte[1 + random.nextInt(2 << 20)];
+            Arrays.fill(content, (byte) i);
+            int skew = random.nextInt(BLOCK);
+            WriteBuffer copy = buffers.copyOf(ByteBuffer.wrap(content), skew).orElseThrow();
+            assertThat(copy.bytes().alignmentOffset(0, BLOCK)).isEqualTo(skew);
+            held.put(copy, ByteBuffer.wrap(content));
+            if (held.size() > 35) {
+                WriteBuffer any = List.copyOf(held.keySet()).get(random.nextInt(held.size()));
+                assertThat(any.bytes().equals(held.remove(any))).isTrue();
+                any.release();
+                assertThat(any.retain()).isFalse();
+            }
+        }
     }
 
     @Test

@@ -89,7 +89,7 @@ public final class PartWritable implements Writable {
                 return;
             }
             cut();
-            parts.add(new SliceRegion(slice));
+            parts.add(slice.toPart(buf.alloc()));
         } else if (records instanceof MemoryRecords memory) {
             if (size > 0) {
                 cut();

@@ -192,7 +192,14 @@ class FileRangeTest {
 
     private BaseRecords slice(int position, int size) {
         leases.incrementAndGet();
-        return new SliceRecords(file, position, size, leases::decrementAndGet);
+        // A response can mix both kinds of lease.
+        return size % 2 == 0
+                ? new SliceRecords(file, position, size, leases::decrementAndGet)
+                : new SliceRecords(
+                        ByteBuffer.allocateDirect(size)
+                                .put(content, position, size)
+                                .flip(),
+                        leases::decrementAndGet);
     }
 
     private BaseRecords memory(int position, int size) {

@@ -125,7 +125,6 @@ final class FollowerReader {
                 ? Optional.empty()
                 : Divergence.find(view, offset, wanted.lastFetchedEpoch());
         FollowerFetch fetch = fetchOf(wanted);
-        Optional<LogSlice> slice = Optional.empty();
         if (diverging.isPresent() && awaitsRepairAt(view, diverging.get().endOffset())) {
             // The epochs of the damaged batches may be unknown, and the follower may have their only copy.
             return FetchReader.failed(wanted, replica, Errors.KAFKA_STORAGE_ERROR);
@@ -146,13 +145,11 @@ final class FollowerReader {
                 replica.role().onFetch(fetch);
             }
             LeaderResponse.putRemovals(data, offset, view.removals());
-            slice = slice(replica, view, offset, bytesMax, atLeastOne, verified);
+            data.setRecords(records(replica, view, offset, bytesMax, atLeastOne, verified));
         }
         LeaderResponse.putStartDigest(data, view);
         data.setHighWatermark(replica.watermarks(view).high());
-        slice.ifPresent(bytes -> data.setRecords(
-                new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close)));
-        return new Found(data, replica, slice.map(LogSlice::sizeInBytes).orElse(0), () -> false, view.endOffset());
+        return new Found(data, replica, data.records().sizeInBytes(), () -> false, view.endOffset());
     }
 
     /** A follower of any version responds to OFFSET_OUT_OF_RANGE by emptying its log and fetching from the leader's log start. */
@@ -177,21 +174,31 @@ final class FollowerReader {
                 .anyMatch(range -> range.isPending() && range.startOffset() <= offset && offset <= range.endOffset());
     }
 
-    private Optional<LogSlice> slice(
+    private SliceRecords records(
             Replica replica, LogView view, long offset, int bytesMax, boolean atLeastOne, boolean verified) {
         if (offset == view.endOffset() || (bytesMax <= 0 && !atLeastOne)) {
-            return Optional.empty();
+            return FetchReader.empty();
         }
         boolean throttled = throttle.applies(replica, follower);
         if (throttled && throttle.delayMs() > 0) {
-            return Optional.empty();
+            return FetchReader.empty();
         }
+        SliceRecords records = view.readRecent(offset, bytesMax, atLeastOne, verified)
+                .map(recent -> new SliceRecords(recent.bytes(), recent.release()))
+                .orElseGet(() -> fromFile(view, offset, bytesMax, atLeastOne, verified));
+        if (throttled) {
+            throttle.spend(records.sizeInBytes());
+        }
+        return records;
+    }
+
+    private static SliceRecords fromFile(
+            LogView view, long offset, int bytesMax, boolean atLeastOne, boolean verified) {
         Optional<LogSlice> slice = verified
                 ? view.readVerified(offset, view.endOffset(), bytesMax, atLeastOne)
                 : view.read(offset, view.endOffset(), bytesMax, atLeastOne);
-        if (throttled) {
-            slice.ifPresent(bytes -> throttle.spend(bytes.sizeInBytes()));
-        }
-        return slice;
+        return slice.map(
+                        bytes -> new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close))
+                .orElse(FetchReader.empty());
     }
 }

@@ -41,6 +41,11 @@ final class FollowerProgress {
         lastFetchMs = nowMs;
     }
 
+    /** Whether the last fetch had this offset, and the leader had records for it. */
+    boolean lackedRecordsAt(long offset) {
+        return endOffset == offset && offset < leaderEndAtLastFetch;
+    }
+
     boolean isLast(FollowerFetch fetch) {
         return fetch.brokerEpoch() == brokerEpoch
                 && fetch.offset() == endOffset

@@ -98,7 +98,7 @@ public final class ReplicaState {
 
     public boolean isRepeated(FollowerFetch fetch) {
         FollowerProgress follower = followers.get(fetch.replica());
-        return follower != null && follower.endOffset() == fetch.offset();
+        return follower != null && follower.lackedRecordsAt(fetch.offset());
     }
 
     /** On a follower whose log is known to match the leader's. */

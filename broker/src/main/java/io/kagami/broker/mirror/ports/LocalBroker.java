@@ -43,10 +43,6 @@ public final class LocalBroker implements LocalPartitions {
             new AppendOutcome(Result.NOT_MIRRORED, new Position(-1, -1, -1, -1, -1, 0));
 
     private static final long COMMIT_TIMEOUT_MS = 10_000;
-    /** A source that is faster than the followers would otherwise push them out of the ISR. */
-    private static final long UNREPLICATED_BYTES_MAX = 32 << 20;
-
-    private static final long BACKPRESSURE_MS = 500;
 
     private final Cluster cluster;
     private final MirrorChanges changes;
@@ -117,26 +113,14 @@ public final class LocalBroker implements LocalPartitions {
         // The leadership can end between the engine's look at the log and its append.
         return partitions
                 .get(partition.topicId(), partition.partition())
-                .map(local ->
-                        local.appendMirrored(expectedEndOffset, batches).thenCompose(outcome -> pace(local, outcome)))
+                .map(local -> local.appendMirrored(expectedEndOffset, batches))
                 .orElseGet(() -> CompletableFuture.completedFuture(NOT_LEADER));
     }
 
     @Override
     public CompletionStage<?> appendRestored(
             MirrorPartition partition, long expectedEndOffset, ByteBuffer batches, long removedOffset) {
-        return on(partition, local -> local.appendRestored(expectedEndOffset, batches, removedOffset)
-                .thenCompose(log -> pace(local, new AppendOutcome(Result.APPENDED, log))));
-    }
-
-    /** Delays the outcome, for a bounded time, while the followers are far behind. */
-    private static CompletionStage<AppendOutcome> pace(Partition local, AppendOutcome outcome) {
-        Position log = outcome.position();
-        double offsetsPerByte = (double) (log.endOffset() - log.startOffset()) / Math.max(1, log.sizeInBytes());
-        long wanted = log.endOffset() - (long) Math.ceil(UNREPLICATED_BYTES_MAX * offsetsPerByte);
-        return log.highWatermark() >= wanted
-                ? CompletableFuture.completedFuture(outcome)
-                : local.committed(local.tenure(), wanted, BACKPRESSURE_MS).handle((done, notYet) -> outcome);
+        return on(partition, local -> local.appendRestored(expectedEndOffset, batches, removedOffset));
     }
 
     @Override

@@ -37,7 +37,12 @@ final class SimFileStore extends FileStore {
 
     @Override
     public String type() {
-        throw new UnsupportedOperationException();
+        return "ext4"; // The product uses direct I/O only on file systems that it knows.
+    }
+
+    @Override
+    public long getBlockSize() {
+        return 4096;
     }
 
     @Override

@@ -19,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -53,6 +54,8 @@ final class LifecycleWorld {
         mix.lowered().forEach(threshold -> hooks.lower(threshold, 1));
         hooks.watch(Probe.JOURNAL_APPEND, (journal, none) -> outcomes.accept(Outcome.JOURNAL_APPEND));
         hooks.watch(Probe.BACKLOG_APPEND, (log, appended) -> outcomes.accept(Outcome.BACKLOG_APPEND));
+        hooks.watch(Probe.RECENT_READ, (appends, slice) -> ((Optional<?>) slice)
+                .ifPresent(found -> outcomes.accept(Outcome.RECENT_READ)));
         hooks.watch(Probe.SEGMENT_REOPEN, (files, none) -> outcomes.accept(Outcome.SEGMENT_REOPEN));
         this.simulated = simulated;
         this.mix = mix;

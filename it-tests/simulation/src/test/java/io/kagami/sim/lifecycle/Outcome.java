@@ -13,5 +13,7 @@ enum Outcome {
     REMEDY,
     JOURNAL_APPEND,
     BACKLOG_APPEND,
+    /** A follower has fetched a backlog from the memory of its leader. */
+    RECENT_READ,
     SEGMENT_REOPEN
 }

@@ -10,15 +10,19 @@ public final class Hooks {
     private final Map<Probe, BiConsumer<Object, Object>> watchers = new EnumMap<>(Probe.class);
     private final Map<Threshold, Integer> thresholds = new EnumMap<>(Threshold.class);
 
-    Hooks() {}
+    Hooks() {
+        // Each start of a node would otherwise allocate the full size.
+        lower(Threshold.ARENA_BYTES, 2 << 20);
+    }
 
     /** The watcher gets the method's receiver and its result, or null. It runs in the node's task, so it must not wait or use the node's files. */
     public void watch(Probe probe, BiConsumer<Object, Object> watcher) {
         watchers.merge(probe, watcher, BiConsumer::andThen);
     }
 
+    /** The first value counts. */
     public void lower(Threshold threshold, int value) {
-        thresholds.put(threshold, value);
+        thresholds.putIfAbsent(threshold, value);
     }
 
     public static void onReturn(Object result, Object receiver, Probe probe) {

@@ -8,7 +8,8 @@ public enum Probe {
     TRUNCATION("log/SegmentedLog", "truncateTo"),
     STATE_WRITE("broker/mirror/shard/LedShards$Shard", "submit"),
     JOURNAL_APPEND("log/OffsetJournal", "append"),
-    BACKLOG_APPEND("log/SegmentedLog", "appendBacklog"),
+    BACKLOG_APPEND("log/SegmentedLog", "appendUncached"),
+    RECENT_READ("log/RecentAppends", "read"),
     SEGMENT_REOPEN("log/segment/SegmentFiles", "reopen"),
     /** The method is static, so its argument takes the place of the receiver. */
     FAILPOINT("mirror/Failpoint", "reached");

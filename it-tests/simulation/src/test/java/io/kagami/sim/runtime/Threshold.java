@@ -3,7 +3,8 @@ package io.kagami.sim.runtime;
 /** An {@code int} constant of the product that a simulation is too small to reach, and that a seed can {@linkplain Hooks#lower lower}. */
 public enum Threshold {
     JOURNAL_LOGS_MIN("log/OffsetFiles", "store"),
-    BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored");
+    BACKLOG_BYTES_MIN("broker/partition/SpaceGate", "appendMirrored"),
+    ARENA_BYTES("log/disk/AlignedBuffers", "grow");
 
     final String type;
 
