@@ -624,7 +624,7 @@ public enum BrokerKey {
             "1",
             ints(1, 64),
             Update.DYNAMIC,
-            "Number of fetcher connections per mirror and source broker. If unset, a catch-up opens up to 32 more on a long link."),
+            "Number of fetcher connections per mirror and source broker. If unset, a catch-up opens up to 32 more on a long link, and up to 9 for a large backlog on a short one."),
     MIRROR_RATE(
             "mirror.replication.throttled.rate",
             "9223372036854775807",

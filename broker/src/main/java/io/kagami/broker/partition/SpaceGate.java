@@ -29,7 +29,7 @@ final class SpaceGate {
     private static final int UNCACHED_BYTES_MIN = 128 << 10;
 
     /** A source that is faster than the followers would otherwise push them out of the ISR, and their records out of memory. */
-    private static final long UNREPLICATED_BYTES_MAX = 32 << 20;
+    private static final long UNREPLICATED_BYTES_MAX = 16 << 20;
 
     private static final long BACKPRESSURE_MS = 500;
 

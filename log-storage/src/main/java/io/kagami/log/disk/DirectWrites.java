@@ -31,6 +31,8 @@ final class DirectWrites {
 
     private static final long SAMPLE_NANOS_MAX = TimeUnit.SECONDS.toNanos(2);
 
+    static final int SLOW_WRITES_MAX = 5;
+
     /** A suspension doubles while the disk stays slow, so that one stall costs little. */
     static final long SUSPENSION_NANOS_MIN = TimeUnit.SECONDS.toNanos(4);
 
@@ -126,7 +128,8 @@ final class DirectWrites {
 
     private synchronized void onWritten(int bytes, long beganNanos, long nowNanos) {
         sampleBytes += bytes;
-        sampleNanos += nowNanos - beganNanos;
+        // One stall of the disk says little about its speed.
+        sampleNanos += Math.min(nowNanos - beganNanos, SAMPLE_NANOS_MAX / SLOW_WRITES_MAX);
         boolean slow = sampleNanos > SAMPLE_NANOS_MAX;
         if (slow) {
             resumeNanos = nowNanos + suspensionNanos;

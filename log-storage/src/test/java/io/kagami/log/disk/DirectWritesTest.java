@@ -101,7 +101,9 @@ class DirectWritesTest {
     void aSlowDiskIsLeftToThePageCacheForAWhile() throws IOException {
         assumeTrue(DirectWrites.isSupported(directory));
         stepNanos = TimeUnit.SECONDS.toNanos(10);
-        assertThat(append(BLOCK)).isZero();
+        for (int i = 0; i <= DirectWrites.SLOW_WRITES_MAX; i++) {
+            assertThat(append(BLOCK)).isZero();
+        }
         stepNanos = 0;
         assertThat(append(BLOCK)).isEqualTo(BLOCK);
         nowNanos += DirectWrites.SUSPENSION_NANOS_MIN;

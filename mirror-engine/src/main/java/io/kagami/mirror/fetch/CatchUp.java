@@ -196,7 +196,7 @@ final class CatchUp {
                 backlogs.values().stream().anyMatch(Backlog::isSequential) ? sizes.sequential() : sizes.concurrent();
         // Ranges that wait behind a gap may use up the share. The request that fills the gap must still go out.
         boolean full = requestedBytes + unappended.bytes() + largest
-                > Math.min(budget.catchUpShare(), 3L * window.requests() * largest);
+                > Math.min(budget.catchUpShare(), (long) window.responsesMax() * largest);
         if (full) {
             window.onMemoryFull(mirror.executor().elapsedMs());
         }

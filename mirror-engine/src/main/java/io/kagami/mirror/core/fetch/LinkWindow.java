@@ -78,11 +78,16 @@ public final class LinkWindow {
 
     /** Whether additional connections can help. A broker serves the requests of one connection in turn, and one thread receives them. */
     public boolean wantsConnections() {
-        return isLong() || receivedBytes >= LARGE_BACKLOG_BYTES;
+        return isLong() || (parallelism > 1 && receivedBytes >= LARGE_BACKLOG_BYTES);
     }
 
     public int requests() {
         return requests;
+    }
+
+    /** How many responses may be requested or waiting. On a long link, many wait behind a gap; on a short one, only for their appends. */
+    public int responsesMax() {
+        return isLong() ? 3 * requests : requests + 3;
     }
 
     public int inFlight() {
