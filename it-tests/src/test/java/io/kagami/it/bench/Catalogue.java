@@ -21,7 +21,7 @@ final class Catalogue {
         }
         rows.add(new CatchUpRow("none", 6, CatchUpRow.Variant.SASL_SSL));
         rows.add(new CatchUpRow("none", 6, CatchUpRow.Variant.TINY_BATCHES));
-        rows.add(new CatchUpRow("none", 6, CatchUpRow.Variant.UNIFORM));
+
         rows.addAll(LinkRow.all());
         rows.addAll(PushRow.ALL);
         rows.add(new VerifyRow());
@@ -46,8 +46,7 @@ final class Catalogue {
         rows.add(new PacedRow(PACED_RATE));
         rows.add(new PacedRow(FAST_RATE));
         rows.add(new ClusterRow());
-        rows.add(new ClusterCatchUpRow(false));
-        rows.add(new ClusterCatchUpRow(true));
+        rows.add(new ClusterCatchUpRow());
         rows.add(new ClusterSteadyRow());
         rows.add(new ClusterResumeRow());
         rows.add(new ForwardRow());

@@ -23,9 +23,7 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
         PLAIN,
         SASL_SSL,
         /** One 100-byte record per batch. The size of the topic includes the batch headers. */
-        TINY_BATCHES,
-        /** See {@link Lab#filledUniformly}. */
-        UNIFORM
+        TINY_BATCHES
     }
 
     @Override
@@ -35,7 +33,6 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
                     case PLAIN -> codec;
                     case SASL_SSL -> "sasl-ssl";
                     case TINY_BATCHES -> "tiny";
-                    case UNIFORM -> "uniform";
                 };
         return "catchup-" + kind + "-" + partitions;
     }
@@ -50,7 +47,6 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
             // A follower would replicate over the PLAINTEXT inter-broker listener.
             case SASL_SSL -> List.of(Systems.KAGAMI, Systems.MM2);
             case TINY_BATCHES -> List.of(Systems.KAGAMI, Systems.FOLLOWER, Systems.WRITE);
-            case UNIFORM -> List.of(Systems.KAGAMI);
         };
     }
 
@@ -77,12 +73,9 @@ record CatchUpRow(String codec, int partitions, Variant variant) implements Row 
 
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
-        String topic =
-                switch (variant) {
-                    case TINY_BATCHES -> lab.filledWithTinyBatches(partitions, records(lab));
-                    case UNIFORM -> lab.filledUniformly(partitions);
-                    default -> lab.filled(codec, partitions);
-                };
+        String topic = variant == Variant.TINY_BATCHES
+                ? lab.filledWithTinyBatches(partitions, records(lab))
+                : lab.filled(codec, partitions);
         if (lab.needsWarmUp(name())) {
             // Otherwise the first system would share its cores with the JIT compiler of the source.
             kagami(Systems.KAGAMI, topic, 0, lab);

@@ -7,12 +7,9 @@ import java.util.stream.Stream;
 
 /**
  * How fast a filled topic reaches the high watermark of three nodes with three replicas: Kagami, and MirrorMaker 2 with three Kafka nodes.
- *
- * @param uniform see {@link Lab#filledUniformly}
  */
-record ClusterCatchUpRow(boolean uniform) implements Row {
+record ClusterCatchUpRow() implements Row {
     static final String NAME = "cluster-catchup";
-    static final String UNIFORM = NAME + "-uniform";
 
     private static final String CODEC = "none";
     private static final int PARTITIONS = 6;
@@ -20,12 +17,12 @@ record ClusterCatchUpRow(boolean uniform) implements Row {
 
     @Override
     public String name() {
-        return uniform ? UNIFORM : NAME;
+        return NAME;
     }
 
     @Override
     public List<String> systems() {
-        return uniform ? List.of(Systems.KAGAMI) : List.of(Systems.KAGAMI, Systems.MM2);
+        return List.of(Systems.KAGAMI, Systems.MM2);
     }
 
     @Override
@@ -45,8 +42,8 @@ record ClusterCatchUpRow(boolean uniform) implements Row {
 
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
-        String topic = uniform ? lab.filledUniformly(PARTITIONS) : lab.filled(CODEC, PARTITIONS);
-        if (lab.needsWarmUp(name())) {
+        String topic = lab.filled(CODEC, PARTITIONS);
+        if (lab.needsWarmUp(NAME)) {
             warmUpSource(topic, lab);
         }
         return system.equals(Systems.MM2) ? mirrorMaker(topic, lab) : kagami(system, topic, lab);

@@ -4,7 +4,6 @@ import io.kagami.cli.demo.ForkedKafka;
 import io.kagami.it.support.Ports;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -137,14 +136,6 @@ final class Lab implements AutoCloseable {
         return topic;
     }
 
-    /** Like {@link #filled}, with values of one repeated byte. A virtual disk that compresses stores them much faster, so it limits a copy less. */
-    String filledUniformly(int partitions) throws Exception {
-        String topic = "filled-uniform-" + partitions + "-" + options.sizeMiB();
-        byte[] value = "x".repeat(options.recordBytes()).getBytes(StandardCharsets.US_ASCII);
-        fill(topic, "none", partitions, options.records(), List.of(value));
-        return topic;
-    }
-
     /** Like {@link #filled}, with {@link TinyBatches}. The number of records must be a multiple of the partitions. */
     String filledWithTinyBatches(int partitions, long records) throws Exception {
         String topic = "filled-tiny-" + partitions + "-" + options.sizeMiB();
@@ -161,17 +152,13 @@ final class Lab implements AutoCloseable {
     }
 
     void fill(String topic, String codec, int partitions, long records) throws Exception {
-        fill(topic, codec, partitions, records, Payloads.values(options.recordBytes()));
-    }
-
-    private void fill(String topic, String codec, int partitions, long records, List<byte[]> values) throws Exception {
         if (createUnlessFilled(topic, partitions, records)) {
             Map<String, Object> config = Map.of(
                     ProducerConfig.COMPRESSION_TYPE_CONFIG, codec,
                     ProducerConfig.BATCH_SIZE_CONFIG, SOURCE_BATCH_BYTES,
                     ProducerConfig.LINGER_MS_CONFIG, LINGER_MS);
             try (KafkaProducer<byte[], byte[]> producer = Payloads.producer(sourceBootstrap(), config)) {
-                Payloads.send(producer, topic, partitions, records, values);
+                Payloads.send(producer, topic, partitions, records, options.recordBytes());
             }
             requireRecords(topic, partitions, records);
             force(topic);

@@ -76,11 +76,7 @@ final class Payloads {
 
     /** Sends that many records to the partitions in turn and waits for the last answer; the first refusal is thrown. */
     static void send(KafkaProducer<byte[], byte[]> producer, String topic, int partitions, long records, int size) {
-        send(producer, topic, partitions, records, values(size));
-    }
-
-    static void send(
-            KafkaProducer<byte[], byte[]> producer, String topic, int partitions, long records, List<byte[]> values) {
+        List<byte[]> values = values(size);
         AtomicReference<Exception> refusal = new AtomicReference<>();
         for (long i = 0; i < records && refusal.get() == null; i++) {
             byte[] value = numbered(values.get((int) (i % values.size())), i);

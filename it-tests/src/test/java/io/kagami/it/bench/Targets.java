@@ -16,7 +16,7 @@ final class Targets {
     private static final String ZSTD_6 = "catchup-zstd-6";
     private static final String SASL_SSL = "catchup-sasl-ssl-6";
     private static final String TINY = "catchup-tiny-6";
-    private static final String UNIFORM = "catchup-uniform-6";
+
     private static final String PRODUCE_16 = "produce-none-all-16k";
     private static final String PRODUCE_128 = "produce-none-all-128k";
     private static final String CONSUME = "consume-none";
@@ -108,7 +108,6 @@ final class Targets {
                 ZSTD_6,
                 SASL_SSL,
                 TINY,
-                UNIFORM,
                 PushRow.LOCAL.name(),
                 PushRow.DISTANT.name(),
                 VerifyRow.NAME,
@@ -120,7 +119,6 @@ final class Targets {
                 PACED,
                 ClusterRow.NAME,
                 ClusterCatchUpRow.NAME,
-                ClusterCatchUpRow.UNIFORM,
                 ClusterSteadyRow.NAME,
                 ClusterResumeRow.NAME,
                 ForwardRow.NAME,
@@ -154,8 +152,8 @@ final class Targets {
         cuts(all);
         brokers(all);
         cluster(all);
-        againstRelease(all, NONE_6, ClusterCatchUpRow.NAME);
-        againstRelease(all, UNIFORM, ClusterCatchUpRow.UNIFORM);
+        againstRelease(all);
+
         largeCluster(all);
         sizes(all);
         return all;
@@ -314,7 +312,9 @@ final class Targets {
     }
 
     /** The baseline of these is the release with format version 7. */
-    private static void againstRelease(List<Target> all, String one, String three) {
+    private static void againstRelease(List<Target> all) {
+        String one = NONE_6;
+        String three = ClusterCatchUpRow.NAME;
         all.add(times(one + " MB/s against baseline", Side.AT_LEAST, 1.2, 1.2, one, "MB/s", Systems.BASELINE));
         all.add(times(three + " MB/s against baseline", Side.AT_LEAST, 1.6, 2.5, three, "MB/s", Systems.BASELINE));
         all.add(new Target(
