@@ -7,4 +7,7 @@ import java.nio.ByteBuffer;
  *
  * @param release must run exactly once, on any thread; the bytes are invalid afterwards
  */
-public record MemorySlice(ByteBuffer bytes, Runnable release) {}
+public record MemorySlice(ByteBuffer bytes, Runnable release) {
+    /** Needs no release, because a fetch session leaves a partition without records out of its response. */
+    static final MemorySlice EMPTY = new MemorySlice(ByteBuffer.allocate(0), () -> {});
+}

@@ -34,12 +34,20 @@ final class RecentAppends {
             if (append.startOffset() <= offset && offset < append.endOffset() && buffer.retain()) {
                 ByteBuffer all = buffer.bytes();
                 if (!verified || BatchWalker.walk(all, true).validBytes() == all.limit()) {
-                    return Optional.of(new MemorySlice(slice(all, offset, bytesMax, atLeastOne), buffer::release));
+                    return Optional.of(lease(slice(all, offset, bytesMax, atLeastOne), buffer));
                 }
                 buffer.release();
             }
         }
         return Optional.empty();
+    }
+
+    private static MemorySlice lease(ByteBuffer bytes, WriteBuffer buffer) {
+        if (bytes.hasRemaining()) {
+            return new MemorySlice(bytes, buffer::release);
+        }
+        buffer.release();
+        return MemorySlice.EMPTY;
     }
 
     private static ByteBuffer slice(ByteBuffer batches, long offset, int bytesMax, boolean atLeastOne) {

@@ -89,6 +89,13 @@ class RecentAppendsTest {
     }
 
     @Test
+    void aSliceWithoutBatchesHoldsNoMemory() {
+        assertThat(log.view().readRecent(1, 1, false, false)).contains(MemorySlice.EMPTY);
+        replicated.complete(null);
+        assertThat(read(1, ALL, true)).isEmpty();
+    }
+
+    @Test
     void truncatedBatchesAreNotServed() {
         log.truncateTo(3);
         log.appendMirrored(batch(3, 0, 4));
