@@ -212,10 +212,7 @@ public final class FileLogDirectory implements LogDirectory {
 
     private SegmentedLog load(LogName name, boolean wasClean, long recoveryPoint, long startOffset) throws IOException {
         Path directory = directoryOf(name);
-        if (!wasClean) {
-            TopicIdFiles.restore(disk, directory);
-        }
-        Optional<UUID> written = TopicIdFiles.read(disk, directory).or(() -> hostedIds.apply(name));
+        Optional<UUID> written = TopicIdFiles.recover(disk, directory).or(() -> hostedIds.apply(name));
         if (written.isEmpty()) {
             LOG.atWarn().addKeyValue("log", name).log("Partition directory has no topic id");
         }

@@ -4,6 +4,7 @@ import io.kagami.log.disk.Checkpoint;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.DiskFile;
 import io.kagami.log.disk.FileCheck;
+import io.kagami.log.disk.FileReason;
 import io.kagami.log.segment.FileNames;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -39,7 +40,7 @@ final class TopicIdFiles {
 
     /**
      * For a new directory, whose fsync makes the marker durable. The content of {@code partition.metadata} is not flushed, so after a power
-     * failure it may be missing until {@link #restore}.
+     * failure it may be missing until {@link #recover}.
      */
     static void create(Disk disk, Path directory, UUID id) throws IOException {
         disk.open(marker(directory, id)).close();
@@ -48,21 +49,31 @@ final class TopicIdFiles {
         }
     }
 
-    /** Completes a {@link #create} that a crash has interrupted. Any other content is damage, which the scrub reports. */
-    static void restore(Disk disk, Path directory) throws IOException {
-        Optional<String> content = Checkpoint.readText(disk, directory.resolve(FileNames.METADATA));
-        if (content.isPresent() && content.get().chars().allMatch(character -> character == 0)) {
-            Optional<UUID> id = readMarker(disk, directory);
-            if (id.isPresent()) {
-                create(disk, directory, id.get());
-            }
+    /** As {@link #read}, and it completes a {@link #create} that a crash has interrupted. Any other content is damage, which the scrub reports. */
+    static Optional<UUID> recover(Disk disk, Path directory) throws IOException {
+        Optional<String> text = Checkpoint.readText(disk, directory.resolve(FileNames.METADATA));
+        boolean unwritten = text.isPresent() && text.get().chars().allMatch(character -> character == 0);
+        Optional<UUID> marked = unwritten ? readMarker(disk, directory) : Optional.empty();
+        if (marked.isEmpty()) {
+            return read(disk, directory, text);
         }
+        try {
+            create(disk, directory, marked.get());
+        } catch (IOException e) {
+            // A full disk must not keep the log offline.
+            LOG.warn("The topic id file of {} stays empty until the next scrub: {}", directory, FileReason.of(e));
+        }
+        return marked;
     }
 
     /** Empty if neither file has an id. */
     static Optional<UUID> read(Disk disk, Path directory) throws IOException {
+        return read(disk, directory, Checkpoint.readText(disk, directory.resolve(FileNames.METADATA)));
+    }
+
+    private static Optional<UUID> read(Disk disk, Path directory, Optional<String> text) throws IOException {
         Path file = directory.resolve(FileNames.METADATA);
-        Optional<UUID> written = Checkpoint.readText(disk, file).flatMap(TopicIdFiles::parse);
+        Optional<UUID> written = text.flatMap(TopicIdFiles::parse);
         if (written.isPresent() && disk.exists(marker(directory, written.get()))) {
             return written;
         }
