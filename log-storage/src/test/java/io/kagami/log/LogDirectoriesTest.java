@@ -144,8 +144,7 @@ class LogDirectoriesTest {
             return false;
         };
         createTogether(20);
-        // the file of the identity and the directory it is in
-        assertThat(forced).hasSize(42).filteredOn("root"::equals).hasSize(2);
+        assertThat(forced).hasSize(22).filteredOn("root"::equals).hasSize(2);
     }
 
     @Test
@@ -165,7 +164,7 @@ class LogDirectoriesTest {
     @Test
     void oneLogThatCannotBeCreatedKeepsNoOtherFromIt() throws IOException {
         open();
-        disk.broken = (op, path) -> op == Op.RENAME && path.getParent().endsWith("t-3");
+        disk.broken = (op, path) -> op == Op.FORCE_DIRECTORY && path.endsWith("t-3");
         createTogether(10);
         assertThat(logs.get(name(3))).isEmpty();
         assertThat(logs.logs()).hasSize(9);

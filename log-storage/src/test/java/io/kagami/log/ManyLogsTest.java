@@ -56,10 +56,10 @@ class ManyLogsTest {
     }
 
     @Test
-    void aSmallLogHasFourFilesAndThreeFsyncsFromCreationToShutdown() {
+    void aSmallLogHasFourFilesAndTwoFsyncsFromCreationToShutdown() {
         try (FileLogDirectory directory = filled(10)) {
             directory.checkpoint();
-            assertFsyncsPerLog(2);
+            assertFsyncsPerLog(1);
             directory.logs().forEach(log -> {
                 log.resetProducers(5);
                 log.force();

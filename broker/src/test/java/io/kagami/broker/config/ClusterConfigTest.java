@@ -44,7 +44,7 @@ class ClusterConfigTest {
                         6000,
                         30_000,
                         500,
-                        1 << 20,
+                        4 << 20,
                         10 << 20,
                         1,
                         true,
