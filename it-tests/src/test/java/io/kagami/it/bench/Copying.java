@@ -12,6 +12,7 @@ import java.util.Map;
  */
 final class Copying {
     private static final Duration LOOK = Duration.ofMillis(10);
+    private static final Duration LOOK_MIDWAY = Duration.ofMillis(100);
     private static final double MIB = 1 << 20;
     private static final double MB = 1e6;
 
@@ -65,7 +66,9 @@ final class Copying {
                 throw new IllegalStateException(
                         there + " of " + whole.total() + " copied within " + patience.toSeconds() + " s");
             }
-            Wait.pass(LOOK);
+            // A poll of a cluster is a request to each node, whose CPU would count as that of the copy.
+            boolean midway = began != 0 && there < 0.8 * whole.total() && now - began > 1e9;
+            Wait.pass(midway ? LOOK_MIDWAY : LOOK);
         }
         double seconds = Wait.secondsSince(began);
         cpu = cpu(pids) - cpu;

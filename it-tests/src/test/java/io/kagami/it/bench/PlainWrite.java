@@ -19,6 +19,7 @@ import java.util.Set;
 /** The limit that the page cache and the disk set for a copy: one thread appends to a new file and, like the brokers, does not fsync. The faster of a buffered and a direct write counts. */
 final class PlainWrite {
     private static final int WRITE_BYTES = 4 << 20;
+    private static final int PAGE_BYTES = 4096;
     private static final int ALIGNMENT_BYTES = 2 << 20;
     /** An allocation of this size gets huge pages, as the broker's buffers do. */
     private static final int ALLOCATION_BYTES = 32 << 20;
@@ -50,6 +51,10 @@ final class PlainWrite {
             long began = System.nanoTime();
             long written = 0;
             while (written < bytes) {
+                // The host of a virtual disk may store a repeated page only once, and much faster.
+                for (int page = 0; page < WRITE_BYTES; page += PAGE_BYTES) {
+                    buffer.putLong(page, written + page);
+                }
                 written += channel.write(buffer.rewind());
             }
             return written / 1e6 / Wait.secondsSince(began);
