@@ -81,6 +81,7 @@ record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
                     groups.forEach((group, standing) -> add(group, standing, logs, commits));
                     return Stages.<Void>of(done -> commits.run(this::warn, () -> done.complete(null)));
                 })
+                .thenCompose(committed -> flow.on(mirror.groups().flush()))
                 .exceptionally(failure -> {
                     warn(Texts.some(List.copyOf(topics)), Texts.reason(failure));
                     return null;
