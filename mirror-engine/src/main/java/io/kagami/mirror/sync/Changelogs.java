@@ -227,7 +227,7 @@ final class Changelogs {
                                                         >= part.fetch()
                                                                 .sourceEnd()
                                                                 .offset()),
-                                this::recallStopped)
+                                (topic, receipt) -> recallStopped(topic, receipt, kind))
                         .thenCompose(reasons -> withReadOnly(reasons, owners, start)),
                 done);
     }
@@ -255,12 +255,16 @@ final class Changelogs {
         });
     }
 
-    /** A new coordinator may write the receipts of a changelog and of its group's input together. */
-    private Optional<String> recallStopped(LocalTopic topic, Receipt receipt) {
-        if (receipt != null) {
-            return receipt.cut() == null && lacksRecords(receipt) ? Optional.of(STOPPED_EARLY) : Optional.empty();
+    /** A new coordinator may write the receipt of a changelog with that of its group's input, or before it from an outdated end offset. */
+    private Optional<String> recallStopped(LocalTopic topic, Receipt receipt, GroupsAtStop.Kind kind) {
+        if (receipt != null && receipt.cut() == null && lacksRecords(receipt)) {
+            return Optional.of(STOPPED_EARLY);
         }
-        return !topic.role().isStopped() || topic.role().wasDrained()
+        boolean known = receipt != null
+                && (receipt.cut() != null
+                        || kind != GroupsAtStop.Kind.INHERITED
+                        || receipt.partitions().stream().noneMatch(Receipt.PartitionReceipt::sourceSilent));
+        return known || !topic.role().isStopped() || topic.role().wasDrained()
                 ? Optional.empty()
                 : Optional.of("has failed over and may lack records of the source; see its receipt");
     }

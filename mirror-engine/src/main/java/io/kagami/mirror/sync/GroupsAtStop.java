@@ -37,7 +37,9 @@ public final class GroupsAtStop {
         DRAIN,
         /** It takes the groups back to a cut, which the changelogs match. */
         CONSISTENT,
-        ORDINARY
+        ORDINARY,
+        /** An ordinary stop that an earlier coordinator began, so the lag at that time is unknown. */
+        INHERITED
     }
 
     private final MirrorContext mirror;
@@ -169,7 +171,7 @@ public final class GroupsAtStop {
                         topic -> topic.role().lastStop().isConsistent(),
                         Collectors.mapping(LocalTopic::name, Collectors.toList())));
         findAgain(inherited.get(true), Kind.CONSISTENT);
-        findAgain(inherited.get(false), Kind.ORDINARY);
+        findAgain(inherited.get(false), Kind.INHERITED);
         Tasks.all(topics.stream()
                         .map(topic -> stops.get(topic.name()))
                         .distinct()
