@@ -119,12 +119,12 @@ final class FollowerReader {
         PartitionData data = new PartitionData()
                 .setPartitionIndex(replica.partition())
                 .setLogStartOffset(view.startOffset())
-                .setAbortedTransactions(null)
-                .setRecords(FetchReader.empty());
+                .setAbortedTransactions(null);
         Optional<EpochEnd> diverging = offset < view.startOffset()
                 ? Optional.empty()
                 : Divergence.find(view, offset, wanted.lastFetchedEpoch());
         FollowerFetch fetch = fetchOf(wanted);
+        SliceRecords records = FetchReader.empty();
         if (diverging.isPresent() && awaitsRepairAt(view, diverging.get().endOffset())) {
             // The epochs of the damaged batches may be unknown, and the follower may have their only copy.
             return FetchReader.failed(wanted, replica, Errors.KAFKA_STORAGE_ERROR);
@@ -145,11 +145,11 @@ final class FollowerReader {
                 replica.role().onFetch(fetch);
             }
             LeaderResponse.putRemovals(data, offset, view.removals());
-            data.setRecords(records(replica, view, offset, bytesMax, atLeastOne, verified));
+            records = records(replica, view, offset, bytesMax, atLeastOne, verified);
         }
         LeaderResponse.putStartDigest(data, view);
         data.setHighWatermark(replica.watermarks(view).high());
-        return new Found(data, replica, data.records().sizeInBytes(), () -> false, view.endOffset());
+        return new Found(data.setRecords(records), replica, records.sizeInBytes(), () -> false, view.endOffset());
     }
 
     /** A follower of any version responds to OFFSET_OUT_OF_RANGE by emptying its log and fetching from the leader's log start. */

@@ -182,7 +182,8 @@ class SoleReplicaRepairTest extends DamageScenarios {
             Harm.VALUE.to(pending);
             assertThat(scrub()).isOne();
             Decay.remove(pending.file().resolveSibling("damage-checkpoint"));
-            world.crash();
+            // A power failure could take the copy too.
+            world.crash(false);
 
             poll("the finding", () -> checkErrors().stream()
                     .anyMatch(naming(StatusCode.DAMAGE_PENDING, pending.batch())));
