@@ -69,7 +69,8 @@ public final class ReservedDisk implements Disk {
 
     /** Whether a failed operation may be retried. The JDK reports no error number, so the free space tells a full disk from a broken one. */
     private boolean giveUp() throws IOException {
-        if (!reserved || freeBytes.getAsLong() >= RESERVE_BYTES) {
+        // A directory that has vanished reports no free space either.
+        if (!reserved || freeBytes.getAsLong() >= RESERVE_BYTES || !disk.list().contains(RESERVE)) {
             return false;
         }
         reserved = false;

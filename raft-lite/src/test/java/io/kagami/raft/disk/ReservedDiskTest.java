@@ -17,6 +17,7 @@ class ReservedDiskTest {
     private static final class SmallDisk implements Disk {
         private final Map<String, Integer> sizes = new HashMap<>();
         private long capacity;
+        private int deletions;
 
         SmallDisk(long capacity) {
             this.capacity = capacity;
@@ -71,6 +72,7 @@ class ReservedDiskTest {
 
         @Override
         public void delete(String name) {
+            deletions++;
             sizes.remove(name);
         }
 
@@ -116,5 +118,15 @@ class ReservedDiskTest {
         Disk.OutFile log = new ReservedDisk(broken, () -> 100L * MIB).create("log");
         assertThatThrownBy(() -> log.write(ByteBuffer.allocate(1))).isInstanceOf(IOException.class);
         assertThat(broken.sizes).containsEntry("log", 0).containsKey(ReservedDisk.RESERVE);
+    }
+
+    @Test
+    void aDirectoryThatHasLostItsFilesIsNotTakenForAFullOne() throws IOException {
+        SmallDisk gone = new SmallDisk(40L * MIB);
+        Disk.OutFile log = new ReservedDisk(gone, gone::free).create("log");
+        gone.sizes.clear();
+        gone.capacity = 0;
+        assertThatThrownBy(() -> log.write(ByteBuffer.allocate(1))).isInstanceOf(IOException.class);
+        assertThat(gone.deletions).isZero();
     }
 }
