@@ -23,7 +23,9 @@ import java.util.function.Supplier;
 
 /** Shows an operation's progress: as a bar in a terminal, otherwise as an occasional line on standard error. Thread-safe. */
 public final class OperationView {
-    private static final long DRAIN_LINE_MS = 3_000;
+    /** For operations that applications may be waiting for. */
+    private static final long OUTAGE_LINE_MS = 3_000;
+
     private static final long LINE_MS = 10_000;
     private static final int BAR_COLUMNS = 20;
     private static final int REASON_LINES_MAX = 3;
@@ -64,7 +66,7 @@ public final class OperationView {
             print(
                     label + ": " + (reason == null ? count : Printable.text(reason.text())),
                     nowMs,
-                    reason == null ? LINE_MS : DRAIN_LINE_MS);
+                    reason == null && operation.state() != MirrorOperation.State.STOPPING ? LINE_MS : OUTAGE_LINE_MS);
             return;
         }
         double fraction = operation.total() == 0 ? -1 : (double) operation.done() / operation.total();
