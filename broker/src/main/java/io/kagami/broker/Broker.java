@@ -236,6 +236,7 @@ public final class Broker implements AutoCloseable {
         partitions = new PartitionTable(
                 logs, loops, options::logOptions, () -> live.now().topicDefaults(), node);
         started.add("partitions", partitions::close);
+        partitions.watch(cluster::applied);
         cluster.prepare((before, after) -> {
             live.adopt(after);
             partitions.follow(before, after);

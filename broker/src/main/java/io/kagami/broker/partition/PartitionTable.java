@@ -1,5 +1,6 @@
 package io.kagami.broker.partition;
 
+import io.kagami.broker.core.cluster.Brokers;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.OwnTopics;
@@ -67,6 +68,7 @@ public final class PartitionTable implements Partitions {
 
     private volatile ClusterImage image = ClusterState.EMPTY;
     private volatile Runnable onTruncated = () -> {};
+    private volatile Supplier<ClusterImage> applied = () -> ClusterState.EMPTY;
     private boolean first = true;
     private boolean closed;
 
@@ -374,6 +376,17 @@ public final class PartitionTable implements Partitions {
     /** The listener is called, on any thread, when a replica's {@link Replica#truncatedIndex} has changed. */
     public void onTruncated(Runnable listener) {
         onTruncated = listener;
+    }
+
+    /** Sets the source of the newest metadata, which {@link #follow} may not have reached. */
+    public void watch(Supplier<ClusterImage> newest) {
+        applied = newest;
+    }
+
+    @Override
+    public boolean isFenced() {
+        Brokers brokers = applied.get().brokers();
+        return !brokers.singleNode() && !brokers.isActive(node.id());
     }
 
     public LogUpkeep upkeep() {

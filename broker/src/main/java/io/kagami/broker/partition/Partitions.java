@@ -26,6 +26,14 @@ public interface Partitions {
     /** The metadata that the partitions follow, which can be ahead of the published image. */
     ClusterImage image();
 
+    /**
+     * Whether the cluster has fenced this broker, which then leads nothing. The partitions learn that late while a disk hangs, and a read of that
+     * disk would block a network thread.
+     */
+    default boolean isFenced() {
+        return false;
+    }
+
     /** Why {@link #get} found nothing: NOT_LEADER_OR_FOLLOWER if the partition exists, else UNKNOWN_TOPIC_OR_PARTITION. */
     default Errors absence(String topic, int partition) {
         TopicImage known = image().topics().get(topic);

@@ -89,7 +89,9 @@ final class FetchReader {
             unknown.data().setAbortedTransactions(List.of());
             return unknown;
         }
-        return read(wanted, found.get(), committed, bytesMax, atLeastOne);
+        return partitions.isFenced()
+                ? failed(wanted, null, Errors.NOT_LEADER_OR_FOLLOWER)
+                : read(wanted, found.get(), committed, bytesMax, atLeastOne);
     }
 
     /** Of a replica that the client may read. */

@@ -207,6 +207,9 @@ public final class OffsetsHandler {
         if (found.isEmpty()) {
             return partitions.absence(topic, partition);
         }
+        if (partitions.isFenced()) {
+            return Errors.NOT_LEADER_OR_FOLLOWER;
+        }
         if (!found.get().readable()) {
             return Errors.KAFKA_STORAGE_ERROR;
         }
