@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror.shard;
 
 import io.kagami.broker.core.mirror.StoreRow;
+import io.kagami.log.StaleViewException;
 import io.kagami.protocol.Causes;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -196,8 +197,8 @@ public final class GroupCommit<B extends GroupCommit.Batch> implements AutoClose
     private void unreadable(Throwable why) {
         if (!failureLogged) {
             failureLogged = true;
-            // A missing replica or a new leader is no fault of this broker.
-            (why instanceof RetriableException
+            // A missing replica, a new leader or a truncation during the read is no fault of this broker.
+            (why instanceof RetriableException || why instanceof StaleViewException
                             ? LOG.atWarn().addKeyValue("reason", why.getMessage())
                             : LOG.atError().setCause(why))
                     .addKeyValue("log", log.name())
