@@ -19,6 +19,9 @@ final class StopPositions {
     /** Replaces the cluster id for a log that is not known to come from the source. */
     private static final String NO_SOURCE = "";
 
+    private static final String UNALIGNED =
+            "the log was not aligned with the source, so its last mirrored offset can include records that the source never had";
+
     private final LeaderContext mirror;
     private final SourceCluster source;
 
@@ -51,9 +54,11 @@ final class StopPositions {
             then.accept(new StopReport(id, null, null, rolledBack ? part.state().errorMessage() : null, before));
             return;
         }
+        boolean unaligned =
+                source.pinned() != null && ofStop(NO_SOURCE, id, stopId).isPresent();
         mirror.onLoop(
                 mirror.local().stopMarks(id, position.endOffset()),
-                marks -> then.accept(new StopReport(id, position, marks, null, before)),
+                marks -> then.accept(new StopReport(id, position, marks, unaligned ? UNALIGNED : null, before)),
                 failure -> then.accept(new StopReport(
                         id, position, null, "the destination log cannot be read: " + Texts.reason(failure), before)));
     }

@@ -10,9 +10,9 @@ import io.kagami.mirror.ports.MirrorPartition;
  *
  * @param position where mirroring ended, or null if that is not known
  * @param marks what the stop wrote, or null if that is not known
- * @param readError why the position or the log could not be read, or null
+ * @param remark why the position or the marks are missing or doubtful, or null
  */
-public record StopReport(MirrorPartition id, LastPosition position, StopMarks marks, String readError, Before before) {
+public record StopReport(MirrorPartition id, LastPosition position, StopMarks marks, String remark, Before before) {
     /**
      * What the leader knew when the stop began. It does not survive a restart.
      *

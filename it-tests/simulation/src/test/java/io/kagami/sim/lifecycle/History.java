@@ -307,8 +307,8 @@ final class History {
     }
 
     /**
-     * Whether the last receipt shows that the write has stayed on the source. One that Kagami has acknowledged needs a permission too. A forced stop may
-     * keep a log that was never aligned, to which the previous receipt still applies.
+     * Whether the last receipt shows that the write has stayed on the source. One that Kagami has acknowledged needs a permission too. A stop may keep a
+     * log that was never aligned, to which the previous receipt still applies.
      */
     boolean isLeftBehind(Write write) {
         List<Stop> all = stops.getOrDefault(write.partition.topic(), List.of());
@@ -318,7 +318,7 @@ final class History {
             if (write.offset >= end || hasDiverged(write.partition)) {
                 return write.direct || receipt.forced() || isSalvaged(write);
             }
-            if (!receipt.forced()) {
+            if (!receipt.forced() && all.get(i).copied.containsKey(write.partition)) {
                 return false;
             }
         }

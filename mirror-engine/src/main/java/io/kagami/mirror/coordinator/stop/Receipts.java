@@ -405,7 +405,7 @@ public final class Receipts {
         List<PartitionReceipt> partitions = new ArrayList<>();
         for (StopReport each : all) {
             LastPosition position = each.position();
-            String trouble = each.readError();
+            String trouble = each.remark();
             if (position != null && position.stopId() != topic.desiredIndex()) {
                 trouble = "nothing was mirrored since the previous stop";
             }
