@@ -117,11 +117,15 @@ final class SourceAudit {
         if (abandoned.contains(topic) || world.role(topic) == Role.PUSHED || !world.source.topics.containsKey(topic)) {
             return;
         }
-        long offset = world.offsetOnSource(BYSTANDER, new TopicPartition(topic, 0));
+        TopicPartition first = new TopicPartition(topic, 0);
+        long offset = world.offsetOnSource(BYSTANDER, first);
+        // A failover of an empty log moves the group across its offset gap, where it reads the same next record.
+        boolean skipsNothing =
+                offset >= 0 && world.visibleOnSource(first).headMap(offset).isEmpty();
         Map<String, String> expected = new TreeMap<>(world.source.defaults);
         expected.putAll(configs.get(topic));
         world.require(
-                offset == 0 && expected.equals(world.target.configs(topic)),
+                skipsNothing && expected.equals(world.target.configs(topic)),
                 Invariant.UNHARMED_TARGET,
                 () -> topic + " had " + configs.get(topic) + " on the source, and has "
                         + world.source.configs.get(topic) + " and the offset " + offset);

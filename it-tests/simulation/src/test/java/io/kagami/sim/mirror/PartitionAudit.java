@@ -374,6 +374,26 @@ final class PartitionAudit {
                 : there.records().equals(batch.records()) || (compacted() && there.spansSame(batch));
     }
 
+    private boolean isOwnMarker(Stored batch) {
+        return batch.header().isControlBatch() && origin(batch) == null;
+    }
+
+    /** Compaction removes such a batch, so the next alignment must copy it again. */
+    private boolean isAbortedByStop(Stored batch, List<Stored> log) {
+        return batch.header().isTransactional()
+                && log.stream()
+                        .filter(marker -> marker.base() >= batch.next()
+                                && marker.header().isControlBatch()
+                                && marker.header().producerId()
+                                        == batch.header().producerId())
+                        .findFirst()
+                        .filter(this::isOwnMarker)
+                        .filter(marker -> ControlRecordType.parse(
+                                        marker.header().iterator().next().key())
+                                == ControlRecordType.ABORT)
+                        .isPresent();
+    }
+
     private void checkTruncation(List<Stored> gone, long from) {
         long last = gone.get(gone.size() - 1).next() - 1;
         List<LedgerEntry> entries = auditor.stores().ledger(topic.id(), number);
@@ -382,7 +402,8 @@ final class PartitionAudit {
         boolean salvaged = entries.stream()
                 .anyMatch(
                         entry -> entry.firstOffset() <= from && entry.lastOffset() >= last && entry.salvaged() != null);
-        boolean markersOnly = gone.stream().allMatch(batch -> batch.header().isControlBatch() && origin(batch) == null);
+        boolean markersOnly =
+                gone.stream().allMatch(batch -> isOwnMarker(batch) || (compacted() && isAbortedByStop(batch, gone)));
         require(
                 gap || salvaged,
                 Invariant.NO_UNASKED_TRUNCATION,
