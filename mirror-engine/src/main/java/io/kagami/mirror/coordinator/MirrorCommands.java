@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -164,9 +165,10 @@ final class MirrorCommands {
             then.run();
             return;
         }
-        mirror.onLoop(
-                mirror.cluster().setDesired(mirror.name(), topics, to, permits),
-                done -> then.run(),
-                response::completeExceptionally);
+        CompletionStage<Void> proposal = mirror.cluster().setDesired(mirror.name(), topics, to, permits);
+        if (permits.contains(Permit.RECOPY)) {
+            stops.onRecopyProposed(topics, proposal);
+        }
+        mirror.onLoop(proposal, done -> then.run(), response::completeExceptionally);
     }
 }

@@ -5,9 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A failover needs --force for exactly as long as a recopy is unfinished. */
 class RecopyGuardTest {
@@ -44,6 +49,24 @@ class RecopyGuardTest {
             world.assertEqual();
             assertThat(world.ledger()).hasSize(1);
             ok(world.operator.stop("t1"));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {0, 2, 5, 10, 20, 50})
+    void ofAConcurrentRecopyAndFailoverOnlyOneSucceeds(long delayMs) {
+        MirrorWorld.simulate(1, 3, Map.of(), world -> {
+            world.source.produce(Stops.mirrored(world), 100);
+            world.awaitEqual();
+            ok(world.operator.alter("throttle.rate", "1"));
+            CompletableFuture<MirrorResponse> stop = world.operator.async(() -> world.operator.stop("t1"));
+            world.run(delayMs);
+            MirrorResponse recopy = world.operator.recover("t1", Permit.RECOPY);
+            world.await("the response to the failover", stop::isDone);
+            assertThat(List.of(stop.join(), recopy))
+                    .filteredOn(response -> response.errorCode() == 0
+                            && Stops.result(response, "t1").errorCode() == 0)
+                    .hasSize(1);
         });
     }
 

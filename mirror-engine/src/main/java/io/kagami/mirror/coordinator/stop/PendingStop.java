@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.coordinator.restore.core.RefillProgress;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
@@ -12,6 +13,7 @@ import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.role.Command;
+import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -26,11 +28,14 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -44,6 +49,8 @@ public final class PendingStop {
     private final Set<String> settled = new HashSet<>();
 
     private final Set<String> alreadyStopped = new TreeSet<>();
+    /** The index of each topic's desired state when it was last admitted. */
+    private final Map<String, Long> admittedIndexes = new HashMap<>();
 
     /** @throws Refused if a pattern is invalid, or an exclusion only works as a glob */
     PendingStop(MirrorContext mirror, SourceCluster source, Operation operation) {
@@ -144,12 +151,42 @@ public final class PendingStop {
                             ? drainRefusal(topic, statuses)
                             : request.permits().contains(Permit.FORCE) ? null : forceReason(mirror, topic, statuses);
             if (refusal == null) {
+                admittedIndexes.put(topic.name(), topic.desiredIndex());
                 operation.expiry(topic.name()).ifPresentOrElse(this::add, () -> topics.add(topic));
             } else {
                 add(TopicResults.invalidState(topic.name(), refusal));
             }
         }
         return topics;
+    }
+
+    /**
+     * Refuses the admitted topics that need {@code --force} now, because a recopy has begun since. Returns the others.
+     *
+     * @param proposed the topics whose recopy is not in the metadata yet
+     */
+    List<String> withoutRecopies(List<String> admitted, Set<String> proposed) {
+        if (!drains() && request.permits().contains(Permit.FORCE)) {
+            return admitted;
+        }
+        Set<String> recopied = admitted.stream()
+                .filter(name -> proposed.contains(name)
+                        || mirror.cluster()
+                                .topic(name)
+                                .filter(this::isRecopiedSinceAdmission)
+                                .isPresent())
+                .collect(Collectors.toSet());
+        boolean refusesAll = !recopied.isEmpty() && (isConsistent() || hasOffsetGap());
+        Map<Boolean, List<String>> refused =
+                admitted.stream().collect(Collectors.partitioningBy(name -> refusesAll || recopied.contains(name)));
+        refused.get(true)
+                .forEach(name -> add(TopicResults.invalidState(name, StatusCode.STOP_OF_RECOPY.of(mirror.name()))));
+        return refused.get(false);
+    }
+
+    private boolean isRecopiedSinceAdmission(LocalTopic topic) {
+        return topic.role().refill() == Refill.RECOPY
+                && topic.desiredIndex() > admittedIndexes.getOrDefault(topic.name(), Long.MAX_VALUE);
     }
 
     private void onStopped(LocalTopic topic) {
@@ -186,7 +223,7 @@ public final class PendingStop {
         // The mark of a recopy is removed a moment after it has caught up, and never while the source is down.
         if (verdict.isRefused()
                 && (topic.role().isRestoring()
-                        || statuses.of(topic.name()).stream().anyMatch(part -> isRefilling(mirror, part)))) {
+                        || statuses.of(topic.name()).stream().anyMatch(part -> isRefilling(mirror, topic, part)))) {
             return verdict.cause();
         }
         List<String> which = statuses.of(topic.name()).stream()
@@ -201,8 +238,9 @@ public final class PendingStop {
         return which.isEmpty() ? null : StatusCode.STOP_OF_UNALIGNED.of(Texts.some(which));
     }
 
-    private static boolean isRefilling(MirrorContext mirror, PartitionStatus part) {
-        return (part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))
+    private static boolean isRefilling(MirrorContext mirror, LocalTopic topic, PartitionStatus part) {
+        return RefillProgress.awaitsRecover(topic, part)
+                || (part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))
                 || part.fetch().mirroredEnd() < mirror.handedOverOffset(part.id());
     }
 

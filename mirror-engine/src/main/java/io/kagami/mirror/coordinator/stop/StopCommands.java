@@ -75,6 +75,8 @@ public final class StopCommands {
     private final Switchovers switchovers;
     private final List<Waiting> waiting = new ArrayList<>();
     private final Map<Operation, DrainRun> drains = new LinkedHashMap<>();
+    /** The topics whose recopy has been proposed, once for each proposal in flight. */
+    private final List<String> proposedRecopies = new ArrayList<>();
 
     /**
      * @param unfinished the topics that had no receipt when they were last checked
@@ -181,6 +183,13 @@ public final class StopCommands {
         return cancelled;
     }
 
+    /** Until the proposal has ended, only a forced failover stops these topics. */
+    public void onRecopyProposed(List<String> topics, CompletionStage<Void> proposal) {
+        proposedRecopies.addAll(topics);
+        Runnable forget = () -> topics.forEach(proposedRecopies::remove);
+        mirror.onLoop(proposal, done -> forget.run(), failure -> forget.run());
+    }
+
     private void countLosses(PendingStop stop, Runnable then) {
         mirror.whenDone(mirror.ledger().refreshCount(mirror.name()), counted -> then.run(), failure -> {
             stop.warn("the loss ledger cannot be read: " + Texts.reason(failure));
@@ -264,10 +273,11 @@ public final class StopCommands {
     }
 
     /** The stage completes when the metadata has the stop. The operation reports its failure. */
-    private CompletionStage<Void> record(PendingStop stop, List<String> topics) {
+    private CompletionStage<Void> record(PendingStop stop, List<String> admitted) {
         if (stop.operation().hasEnded()) {
             return CompletableFuture.completedFuture(null);
         }
+        List<String> topics = stop.withoutRecopies(admitted, Set.copyOf(proposedRecopies));
         stop.operation().advance(State.STOPPING, 0, topics.size());
         // Only the response and the receipts wait for the warnings. A resumed operation finds its topics stopped.
         CompletableFuture<List<Notice>> warnings = syncs.groupsAtStop()

@@ -62,10 +62,16 @@ public record RefillProgress(String reason, boolean needsOperator, long copied) 
                                 .sum()));
     }
 
+    /** Whether the partition has yet to apply the topic's recover request. */
+    public static boolean awaitsRecover(LocalTopic topic, PartitionStatus part) {
+        return topic.role().trigger() == Trigger.RECOVER
+                && part.state() != null
+                && part.state().recoveryIndex() < topic.desiredIndex();
+    }
+
     /** A partition that has yet to apply a recover request still needs its permissions. */
     private static boolean hasCaughtUp(LocalTopic topic, PartitionStatus part, long sinceMs) {
-        if (part.phase() != Phase.MIRRORING
-                || (topic.role().trigger() == Trigger.RECOVER && part.state().recoveryIndex() < topic.desiredIndex())) {
+        if (part.phase() != Phase.MIRRORING || awaitsRecover(topic, part)) {
             return false;
         }
         return topic.role().refill() == Refill.RECOPY
