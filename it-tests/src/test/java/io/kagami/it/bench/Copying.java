@@ -11,6 +11,9 @@ import java.util.Map;
  * end is the source's, or the time box is over; starts of JVMs, creation of topics and discovery lie before it, for every system.
  */
 final class Copying {
+    /** Includes the time to flush the copy, which a system without an fsync leaves in the caches of the kernel and the disk. */
+    static final String FLUSHED = "flushed MB/s";
+
     private static final Duration LOOK = Duration.ofMillis(10);
     private static final Duration LOOK_MIDWAY = Duration.ofMillis(100);
     private static final double MIB = 1 << 20;
@@ -83,6 +86,9 @@ final class Copying {
         figures.put("MB/s", records * whole.recordBytes() / MB / time);
         figures.put("records/s", records / time);
         figures.put("log MB/s", share * whole.logBytes() / MB / time);
+        if (last >= whole.total()) {
+            figures.put(FLUSHED, share * whole.logBytes() / MB / (time + Machine.flushSeconds()));
+        }
         figures.put("CPU s/GiB", cpu / gib);
         figures.put("log CPU s/GiB", cpu / (share * whole.logBytes() / MIB / 1024));
         figures.put("source CPU s/GiB", sourceCpu / gib);

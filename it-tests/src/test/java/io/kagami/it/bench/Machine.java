@@ -28,7 +28,8 @@ final class Machine {
 
     /** Waits, for a bounded time, until little is left to be written to the disk: the next system shall not pay for the last one. */
     static void settle() {
-        sync();
+        // A file system that discards the blocks of deleted files stalls the writes of the next run meanwhile.
+        flushSeconds();
         Wait.upTo(QUIET_WITHIN, Duration.ofMillis(100), () -> {
             try {
                 return memoryMiB("Dirty:") + memoryMiB("Writeback:") < BUSY_MIB;
@@ -38,13 +39,15 @@ final class Machine {
         });
     }
 
-    /** A file system that discards the blocks of deleted files stalls the writes of the next run meanwhile. */
-    private static void sync() {
+    /** Flushes all file systems, and returns how long that took. */
+    static double flushSeconds() {
+        long began = System.nanoTime();
         try {
             new ProcessBuilder("sync").inheritIO().start().onExit().join();
         } catch (IOException e) {
             throw new IllegalStateException("sync cannot be run", e);
         }
+        return Wait.secondsSince(began);
     }
 
     private static long memoryMiB(String key) throws IOException {

@@ -19,7 +19,6 @@ import java.util.Set;
 /** The limit that the page cache and the disk set for a copy: one thread appends to a new file and, like the brokers, does not fsync. The faster of a buffered and a direct write counts. */
 final class PlainWrite {
     private static final int WRITE_BYTES = 4 << 20;
-    private static final int PAGE_BYTES = 4096;
     private static final int ALIGNMENT_BYTES = 2 << 20;
     /** An allocation of this size gets huge pages, as the broker's buffers do. */
     private static final int ALLOCATION_BYTES = 32 << 20;
@@ -29,15 +28,17 @@ final class PlainWrite {
     static Map<String, Double> measure(Path dir, long bytes) throws IOException {
         Map<String, Double> figures = new LinkedHashMap<>();
         if (Set.of("ext4", "xfs").contains(Files.getFileStore(dir.getParent()).type())) {
-            figures.put("direct MB/s", rate(dir, bytes, DirectIo.option()));
+            figures.put("direct MB/s", rate(dir, bytes, false, DirectIo.option()));
+            Machine.settle();
+            figures.put(Copying.FLUSHED, rate(dir, bytes, true, DirectIo.option()));
             Machine.settle();
         }
-        figures.put("buffered MB/s", rate(dir, bytes));
+        figures.put("buffered MB/s", rate(dir, bytes, false));
         figures.put("log MB/s", Collections.max(figures.values()));
         return figures;
     }
 
-    private static double rate(Path dir, long bytes, OpenOption... extra) throws IOException {
+    private static double rate(Path dir, long bytes, boolean flushes, OpenOption... extra) throws IOException {
         byte[] content = new byte[WRITE_BYTES];
         new Random(1).nextBytes(content);
         ByteBuffer buffer = ByteBuffer.allocateDirect(ALLOCATION_BYTES)
@@ -51,11 +52,10 @@ final class PlainWrite {
             long began = System.nanoTime();
             long written = 0;
             while (written < bytes) {
-                // The host of a virtual disk may store a repeated page only once, and much faster.
-                for (int page = 0; page < WRITE_BYTES; page += PAGE_BYTES) {
-                    buffer.putLong(page, written + page);
-                }
                 written += channel.write(buffer.rewind());
+            }
+            if (flushes) {
+                channel.force(false);
             }
             return written / 1e6 / Wait.secondsSince(began);
         } finally {
