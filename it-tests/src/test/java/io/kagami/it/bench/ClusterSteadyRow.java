@@ -19,6 +19,9 @@ record ClusterSteadyRow() implements Row {
     private static final String TOPIC = "steady";
     private static final int PARTITIONS = 600;
     private static final int RECORDS_PER_SECOND = 500;
+    /** The full rate saturates two cores. The source's batches then grow with any other load, which hides what the mirror costs it. */
+    private static final int LIGHT_RECORDS_PER_SECOND = 100;
+
     private static final int RECORD_BYTES = 300;
     private static final Duration WARM_UP = Duration.ofSeconds(90);
     private static final Duration WINDOW = Duration.ofSeconds(20);
@@ -52,20 +55,26 @@ record ClusterSteadyRow() implements Row {
                         Payloads.producer(source.bootstrap(), Map.of("enable.idempotence", true))) {
             source.create(new NewTopic(TOPIC, PARTITIONS, (short) Trio.NODES));
             Load load = new Load(producer);
-            load.run(WARM_UP);
-            double alone = load.percent(List.of(source)).get(0);
+            load.run(RECORDS_PER_SECOND, WARM_UP);
+            double alone = load.percent(RECORDS_PER_SECOND, List.of(source)).get(0);
             try (Trio standby = Trio.start(system, lab);
                     HighWatermarks mirrored = HighWatermarks.connect(standby.ports())) {
                 KagamiServer.mirror(standby.bootstrap(), Map.of("bootstrap.servers", source.bootstrap()), TOPIC);
-                load.run(WARM_UP);
-                List<Double> both = load.percent(List.of(source, standby));
+                load.run(RECORDS_PER_SECOND, WARM_UP);
+                List<Double> both = load.percent(RECORDS_PER_SECOND, List.of(source, standby));
                 figures.put("CPU %", both.get(1));
                 figures.put("source alone CPU %", alone);
                 figures.put("source while mirrored CPU %", both.get(0));
                 figures.put(RATIO, both.get(1) / alone);
                 figures.put("lag records", (double) (load.sent - mirrored.sum(List.of(TOPIC), PARTITIONS)));
                 figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(standby.pids()));
+                List<Double> light = load.percent(LIGHT_RECORDS_PER_SECOND, List.of(source, standby));
+                figures.put("light CPU %", light.get(1));
+                figures.put("light source while mirrored CPU %", light.get(0));
             }
+            figures.put(
+                    "light source alone CPU %",
+                    load.percent(LIGHT_RECORDS_PER_SECOND, List.of(source)).get(0));
         }
         return figures;
     }
@@ -81,10 +90,10 @@ record ClusterSteadyRow() implements Row {
             this.producer = producer;
         }
 
-        void run(Duration time) {
+        void run(int recordsPerSecond, Duration time) {
             long began = System.nanoTime();
-            for (long i = 0; i < time.toSeconds() * RECORDS_PER_SECOND; i++) {
-                LockSupport.parkNanos(began + i * 1_000_000_000L / RECORDS_PER_SECOND - System.nanoTime());
+            for (long i = 0; i < time.toSeconds() * recordsPerSecond; i++) {
+                LockSupport.parkNanos(began + i * 1_000_000_000L / recordsPerSecond - System.nanoTime());
                 producer.send(
                         new ProducerRecord<>(
                                 TOPIC, (int) (sent % PARTITIONS), null, values.get((int) (sent % values.size()))),
@@ -97,10 +106,10 @@ record ClusterSteadyRow() implements Row {
         }
 
         /** Each cluster's share of a core under the load. */
-        List<Double> percent(List<Trio> clusters) {
+        List<Double> percent(int recordsPerSecond, List<Trio> clusters) {
             List<Double> before = cpuSeconds(clusters);
             long began = System.nanoTime();
-            run(WINDOW);
+            run(recordsPerSecond, WINDOW);
             double seconds = Wait.secondsSince(began);
             List<Double> after = cpuSeconds(clusters);
             return IntStream.range(0, clusters.size())

@@ -214,7 +214,7 @@ public final class FetchPipeline {
         pool.close();
     }
 
-    /** The number of threads that receive from sources, and verify what a catch-up receives.  */
+    /** The number of threads that receive from sources, and verify what a catch-up receives. */
     public static int ioThreads() {
         return Math.min(IO_THREADS_MAX, Platform.current().processors());
     }
