@@ -3,6 +3,8 @@ package io.kagami.mirror.status;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.role.TopicRole.Trigger;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -142,6 +144,13 @@ public record PartitionStatus(
     }
 
     /** The partition as consumer groups identify it. */
+    /** Whether the partition has yet to apply the topic's recover request. */
+    public boolean awaitsRecover(LocalTopic topic) {
+        return topic.role().trigger() == Trigger.RECOVER
+                && state != null
+                && state.recoveryIndex() < topic.desiredIndex();
+    }
+
     public At at() {
         return new At(id.topic(), id.partition());
     }

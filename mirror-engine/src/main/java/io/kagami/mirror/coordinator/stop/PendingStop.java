@@ -5,7 +5,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
-import io.kagami.mirror.coordinator.restore.core.RefillProgress;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
@@ -239,7 +238,7 @@ public final class PendingStop {
     }
 
     private static boolean isRefilling(MirrorContext mirror, LocalTopic topic, PartitionStatus part) {
-        return RefillProgress.awaitsRecover(topic, part)
+        return part.awaitsRecover(topic)
                 || (part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))
                 || part.fetch().mirroredEnd() < mirror.handedOverOffset(part.id());
     }

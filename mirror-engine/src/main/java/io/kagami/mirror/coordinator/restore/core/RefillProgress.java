@@ -3,7 +3,6 @@ package io.kagami.mirror.coordinator.restore.core;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole.Refill;
-import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PartitionStatus;
@@ -62,16 +61,9 @@ public record RefillProgress(String reason, boolean needsOperator, long copied) 
                                 .sum()));
     }
 
-    /** Whether the partition has yet to apply the topic's recover request. */
-    public static boolean awaitsRecover(LocalTopic topic, PartitionStatus part) {
-        return topic.role().trigger() == Trigger.RECOVER
-                && part.state() != null
-                && part.state().recoveryIndex() < topic.desiredIndex();
-    }
-
     /** A partition that has yet to apply a recover request still needs its permissions. */
     private static boolean hasCaughtUp(LocalTopic topic, PartitionStatus part, long sinceMs) {
-        if (part.phase() != Phase.MIRRORING || awaitsRecover(topic, part)) {
+        if (part.phase() != Phase.MIRRORING || part.awaitsRecover(topic)) {
             return false;
         }
         return topic.role().refill() == Refill.RECOPY
