@@ -32,6 +32,7 @@ import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.ForwardStatus;
+import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -294,6 +295,14 @@ public final class MirrorLeader implements LeaderCalls {
                             .toList());
         }
         return CompletableFuture.completedFuture(new StatusSnapshot(byTopic, notes()));
+    }
+
+    @Override
+    public CompletionStage<List<LogStatus>> logStatuses(List<MirrorPartition> ids) {
+        return CompletableFuture.completedFuture(ids.stream()
+                .map(id ->
+                        partitions.find(id).map(PartitionLifecycle::logStatus).orElseGet(() -> LogStatus.unknown(id)))
+                .toList());
     }
 
     @Override

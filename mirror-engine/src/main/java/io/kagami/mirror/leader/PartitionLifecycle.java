@@ -27,6 +27,7 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FetchStatus;
+import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.protocol.status.Notice;
@@ -472,6 +473,13 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
                 stall.map(Stall::notice),
                 note != null ? note : states.writeError().map(Notice::text).orElse(null),
                 details(log.isPresent(), stall));
+    }
+
+    LogStatus logStatus() {
+        return new LogStatus(
+                id,
+                state() != null && state().phase() == Phase.MIRRORING,
+                mirror.local().position(id));
     }
 
     private List<Notice> details(boolean online, Optional<Stall> stall) {

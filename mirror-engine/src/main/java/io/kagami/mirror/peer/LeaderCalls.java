@@ -13,6 +13,7 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.ForwardStatus;
+import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
@@ -48,6 +49,9 @@ public interface LeaderCalls {
 
     /** Omits the partitions that the node has not loaded. */
     CompletionStage<StatusSnapshot> statuses(List<String> topics);
+
+    /** One for each partition. Requires format version 8. */
+    CompletionStage<List<LogStatus>> logStatuses(List<MirrorPartition> partitions);
 
     default CompletionStage<TotalLag> lag(List<String> topics) {
         return statuses(topics)

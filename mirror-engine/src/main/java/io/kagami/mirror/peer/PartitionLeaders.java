@@ -18,6 +18,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.ForwardStatus;
+import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
@@ -243,6 +244,27 @@ public final class PartitionLeaders {
                 .forEach(statuses -> statuses.sort(
                         Comparator.comparingInt(status -> status.id().partition())));
         return new StatusSnapshot(byTopic, notes);
+    }
+
+    /** One for each partition, at a fraction of the cost of {@link #statuses}. */
+    public void logStatuses(Collection<String> topics, Consumer<List<LogStatus>> then) {
+        if (!mirror.cluster().hasFormat8()) {
+            statuses(
+                    topics,
+                    statuses -> then.accept(statuses.all().map(LogStatus::of).toList()));
+            return;
+        }
+        List<MirrorPartition> partitions = partitionsOf(topics);
+        partitionsMax = Math.max(partitionsMax, partitions.size());
+        call(
+                partitions,
+                STATUS_TIMEOUT_MS + allowanceMs(),
+                LeaderCalls::logStatuses,
+                responses -> then.accept(responses.stream()
+                        .flatMap(response -> response.failure() == null
+                                ? response.value().stream()
+                                : response.partitions().stream().map(LogStatus::unknown))
+                        .toList()));
     }
 
     /** One for each partition. It never fails. */

@@ -38,6 +38,10 @@ final class GroupProblems {
         return !general.isEmpty() || failed.containsKey(topic);
     }
 
+    boolean hasAny(String topic) {
+        return hasFailed(topic) || postponed.containsKey(topic);
+    }
+
     List<String> of(Collection<String> topics) {
         return Stream.concat(failures(topics).stream(), postponed(topics).stream())
                 .toList();

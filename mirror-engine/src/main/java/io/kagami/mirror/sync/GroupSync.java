@@ -25,8 +25,8 @@ import io.kagami.mirror.source.SourceGroups;
 import io.kagami.mirror.source.SourceGroups.Offsets;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.PartitionStatus;
-import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.SyncTimer.Done;
 import io.kagami.mirror.sync.SyncTimer.Outcome;
 import io.kagami.protocol.LongNames;
@@ -159,8 +159,7 @@ final class GroupSync {
      */
     void triggered(Set<String> groups, Trigger trigger, Consumer<Boolean> done) {
         Consumer<GroupProblems> ended = problems -> {
-            boolean missed = completeAtMs.keySet().removeIf(topic -> !problems.of(List.of(topic))
-                    .isEmpty());
+            boolean missed = completeAtMs.keySet().removeIf(topic -> problems.hasAny(topic));
             completeAtMs.forEach((topic, atMs) -> {
                 if (atMs >= trigger.sinceMs()) {
                     syncedAtMs.merge(topic, trigger.untilMs(), Math::max);
@@ -190,7 +189,7 @@ final class GroupSync {
     }
 
     private void enqueue(Set<String> only, Trigger trigger, boolean stable, Consumer<Round> ended) {
-        enqueue(() -> leaders.statuses(
+        enqueue(() -> leaders.logStatuses(
                 mirror.topicNames().stream()
                         .filter(topic -> trigger == null || trigger.topics().contains(topic))
                         .toList(),
@@ -317,18 +316,19 @@ final class GroupSync {
             this.ended = ended;
         }
 
-        void start(StatusSnapshot statuses, boolean stable) {
+        void start(List<LogStatus> statuses, boolean stable) {
             this.stable = stable;
             Set<Uuid> all = mirror.cluster().topicsOf(mirror.name()).stream()
                     .map(LocalTopic::topicId)
                     .collect(Collectors.toSet());
-            for (PartitionStatus part : statuses.all().toList()) {
-                if (part.phase() == Phase.MIRRORING) {
-                    mirrored.add(part.at());
-                    part.log().ifPresent(log -> logsAtStart.put(part.at(), log));
+            for (LogStatus part : statuses) {
+                At at = part.at();
+                if (part.mirroring()) {
+                    mirrored.add(at);
+                    part.log().ifPresent(log -> logsAtStart.put(at, log));
                     topics.put(part.id().topic(), part.id().topicId());
                 } else {
-                    notMirroring(part.at());
+                    notMirroring(at);
                 }
             }
             synced.retain(all);
@@ -713,7 +713,7 @@ final class GroupSync {
             }
             unsupported.onListed(listed, complete);
             List<Uuid> inSync = topics.keySet().stream()
-                    .filter(topic -> problems.of(List.of(topic)).isEmpty())
+                    .filter(topic -> !problems.hasAny(topic))
                     .map(topics::get)
                     .toList();
             unsupported.store(
@@ -799,7 +799,7 @@ final class GroupSync {
             source.faults().deniedGroups(denied);
             for (String topic : topics.keySet()) {
                 succeeded.put(topic, !problems.hasFailed(topic));
-                if (problems.of(List.of(topic)).isEmpty()) {
+                if (!problems.hasAny(topic)) {
                     syncedAtMs.merge(topic, startedAtMs, Math::max);
                     completeAtMs.put(topic, startedAtMs);
                     sourceCommits.onSynced(topic, startedAtMs);
