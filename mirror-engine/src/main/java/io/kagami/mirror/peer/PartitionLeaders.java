@@ -247,14 +247,15 @@ public final class PartitionLeaders {
     }
 
     /** One for each partition, at a fraction of the cost of {@link #statuses}. */
-    public void logStatuses(Collection<String> topics, Consumer<List<LogStatus>> then) {
+    public void logStatuses(List<LocalTopic> topics, Consumer<List<LogStatus>> then) {
         if (!mirror.cluster().hasFormat8()) {
             statuses(
-                    topics,
+                    topics.stream().map(LocalTopic::name).toList(),
                     statuses -> then.accept(statuses.all().map(LogStatus::of).toList()));
             return;
         }
-        List<MirrorPartition> partitions = partitionsOf(topics);
+        List<MirrorPartition> partitions = new ArrayList<>();
+        topics.forEach(topic -> partitions.addAll(mirror.partitionsOf(topic)));
         partitionsMax = Math.max(partitionsMax, partitions.size());
         call(
                 partitions,

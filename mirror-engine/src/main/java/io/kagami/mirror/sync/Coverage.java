@@ -99,10 +99,13 @@ final class Coverage {
             waiting.offsets.putAll(reading);
             waiting.anyComplete |= complete;
             waiting.anyPartial |= !complete;
-            long originMs = clock.getAsLong() - mirror.executor().elapsedMs();
-            syncedAtMs.forEach((name, atMs) -> mirror.cluster()
-                    .topic(name)
-                    .ifPresent(topic -> waiting.syncedAtMs.put(topic.topicId(), originMs + atMs)));
+            // Only rounds keep these times, and there are none until a group has an offset.
+            if (busy || !waiting.offsets.isEmpty() || !store.rounds().isEmpty()) {
+                long originMs = clock.getAsLong() - mirror.executor().elapsedMs();
+                syncedAtMs.forEach((name, atMs) -> mirror.cluster()
+                        .topic(name)
+                        .ifPresent(topic -> waiting.syncedAtMs.put(topic.topicId(), originMs + atMs)));
+            }
         }
         reading.clear();
         next();

@@ -190,8 +190,8 @@ final class GroupSync {
 
     private void enqueue(Set<String> only, Trigger trigger, boolean stable, Consumer<Round> ended) {
         enqueue(() -> leaders.logStatuses(
-                mirror.topicNames().stream()
-                        .filter(topic -> trigger == null || trigger.topics().contains(topic))
+                mirror.cluster().topicsOf(mirror.name()).stream()
+                        .filter(topic -> trigger == null || trigger.topics().contains(topic.name()))
                         .toList(),
                 statuses -> new Round(only, trigger, ended).start(statuses, stable)));
     }

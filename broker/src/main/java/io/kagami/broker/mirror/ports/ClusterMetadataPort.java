@@ -47,6 +47,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -62,6 +63,12 @@ public final class ClusterMetadataPort implements LocalCluster {
     private final LocalAcls acls;
     private final LocalGroupConfigs groupConfigs;
     private final Supplier<FullDisks> fullDisks;
+
+    /** The topics of one image by mirror. The periodic work of a mirror lists them many times, and an idle cluster keeps its image. */
+    private record Listing(ClusterImage image, Map<String, List<LocalTopic>> byMirror) {}
+
+    /** Null until the first call. */
+    private volatile Listing listing;
 
     /**
      * @param topicDefaults the topic config defaults that the broker's configuration sets
@@ -109,9 +116,15 @@ public final class ClusterMetadataPort implements LocalCluster {
 
     @Override
     public Collection<LocalTopic> topicsOf(String mirror) {
-        return cluster.image().topicsOf(mirror).values().stream()
+        ClusterImage image = cluster.image();
+        Listing known = listing;
+        if (known == null || known.image() != image) {
+            known = new Listing(image, new ConcurrentHashMap<>());
+            listing = known;
+        }
+        return known.byMirror().computeIfAbsent(mirror, name -> image.topicsOf(name).values().stream()
                 .map(ClusterMetadataPort::local)
-                .toList();
+                .toList());
     }
 
     @Override
