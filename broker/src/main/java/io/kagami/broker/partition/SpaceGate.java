@@ -183,14 +183,10 @@ final class SpaceGate {
             throw refusal(replica, space);
         }
         try {
-            // Nobody reads the records of a follower that serves no consumers.
-            response.applyTo(
-                    log,
-                    role,
-                    bytes
-                            >= (role.lease().isHeld(replica.leaderEpoch(), Platform.nanoTime())
-                                    ? BACKLOG_BYTES_MIN
-                                    : UNCACHED_BYTES_MIN));
+            // No producer waits for a mirror's records, and nobody reads them from a follower that serves no consumers.
+            boolean unread = replica.mode() == Partition.Mode.MIRRORED
+                    && !role.lease().isHeld(replica.leaderEpoch(), Platform.nanoTime());
+            response.applyTo(log, role, bytes >= (unread ? UNCACHED_BYTES_MIN : BACKLOG_BYTES_MIN));
         } finally {
             space.release(bytes);
         }
