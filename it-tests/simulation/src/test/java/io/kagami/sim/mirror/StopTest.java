@@ -20,6 +20,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Drive;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -230,7 +231,14 @@ class StopTest {
                 case PAUSING, PAUSED -> world.operator.async(() -> world.operator.pause("all"));
                 default -> world.source.produce(log);
             }
-            world.awaitPhase("t1", phase);
+            if (phase == Phase.EPOCH_FENCING) {
+                // A partition skips this phase if its epoch is raised before it fetches the first batch of the new one.
+                world.await("a partition to be " + phase, () -> Stream.of("t0", "t1")
+                        .flatMap(topic -> world.states(topic).stream())
+                        .anyMatch(state -> state.phase() == phase));
+            } else {
+                world.awaitPhase("t1", phase);
+            }
             world.source.stopAll();
             world.world.node(1).data().repair();
             world.crash(false);
