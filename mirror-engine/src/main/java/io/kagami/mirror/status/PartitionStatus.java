@@ -143,7 +143,6 @@ public record PartitionStatus(
         return reportedState == null ? null : reportedState.phase();
     }
 
-    /** The partition as consumer groups identify it. */
     /** Whether the partition has yet to apply the topic's recover request. */
     public boolean awaitsRecover(LocalTopic topic) {
         return topic.role().trigger() == Trigger.RECOVER
@@ -151,6 +150,7 @@ public record PartitionStatus(
                 && state.recoveryIndex() < topic.desiredIndex();
     }
 
+    /** The partition as consumer groups identify it. */
     public At at() {
         return new At(id.topic(), id.partition());
     }
