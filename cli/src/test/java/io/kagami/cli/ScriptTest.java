@@ -6,10 +6,12 @@ import static org.assertj.core.api.Assumptions.assumeThat;
 import java.io.File;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /** The start scripts in a distribution made of the classes under test, at a path with a space in it. */
@@ -126,6 +129,34 @@ class ScriptTest {
         assertThat(run(own(), home.resolve("bin/kafka-cluster-mirrors.sh"), "--help")
                         .out())
                 .contains("--stop --drain", "--mirror-config FILE");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "2, KAGAMI_JVM_OPTS, -Dkey=value, -XX:+UseSerialGC",
+        "3, KAGAMI_JVM_OPTS, -Dkey=value, -XX:+UseG1GC",
+        "2, KAGAMI_HEAP_OPTS, -Xmx8g, -XX:+UseG1GC",
+        "2, KAGAMI_JVM_OPTS, -Xmx8g, -XX:+UseG1GC",
+        "2, JAVA_TOOL_OPTIONS, -XX:MaxGCPauseMillis=50, -XX:+UseG1GC"
+    })
+    void onlyASmallServerWithDefaultsGetsTheSerialCollector(
+            int cores, String variable, String value, String collector, @TempDir Path jdk) throws Exception {
+        Path bin = Files.createDirectories(jdk.resolve("bin"));
+        Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"17.0.1\"\n");
+        for (Path script : List.of(
+                Files.writeString(bin.resolve("java"), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n"),
+                Files.writeString(bin.resolve("nproc"), "#!/bin/sh\necho " + cores + "\n"))) {
+            assumeThat(script.toFile().setExecutable(true)).isTrue();
+        }
+        ProcessBuilder server = new ProcessBuilder(home.resolve("bin/kagami").toString(), "server", "--config", "file");
+        server.environment().clear();
+        server.environment()
+                .putAll(Map.of(
+                        "JAVA_HOME", jdk.toString(), "PATH", bin + ":" + System.getenv("PATH"), variable, value));
+
+        String options = new String(server.start().getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+
+        assertThat(options.lines().filter(option -> option.endsWith("GC"))).containsExactly(collector);
     }
 
     @Test
