@@ -71,6 +71,8 @@ public final class ConfigSync {
             boolean restoring,
             boolean startHeld) {}
 
+    private record Comparison(Map<String, String> overrides, EffectiveConfigs source, boolean accept) {}
+
     /** @param cleaning the values by which the topic may be cleaned, if it may */
     private record Assessment(Optional<Map<String, String>> cleaning, int held) {}
     /** Topics whose held changes an operator has accepted; taken by the next round. */
@@ -280,6 +282,11 @@ public final class ConfigSync {
         private final List<Problem> troubles = new ArrayList<>();
         private final Set<String> released = new HashSet<>();
 
+        /** Most topics of a large mirror have the same inputs, and so the same results. */
+        private final Map<List<Map<String, String>>, Map<String, String>> pinsByInputs = new HashMap<>();
+
+        private final Map<Comparison, List<Change>> changesByInputs = new HashMap<>();
+
         Round(List<String> topics, List<String> toRead, Done done) {
             this.toRead = toRead;
             this.topics = topics;
@@ -317,7 +324,9 @@ public final class ConfigSync {
 
         private Map<String, String> protections(String topic) {
             DestinationConfigs destination = destination(topic);
-            Map<String, String> changes = new HashMap<>(pins(topic));
+            Map<String, String> changes = new HashMap<>(pinsByInputs.computeIfAbsent(
+                    List.of(destination.overrides(), cleaningValues.getOrDefault(topic, Map.of())),
+                    inputs -> pins(topic)));
             if (heldStarts.contains(topic) && !RetentionRules.isStartHeld(destination)) {
                 changes.put(RetentionRules.START_HELD, "true");
             }
@@ -340,7 +349,8 @@ public final class ConfigSync {
             }
             boolean accept = accepted.remove(topic) || acceptsAll();
             Map<String, String> changes = new HashMap<>();
-            for (Change change : destination.changes(read, accept)) {
+            Comparison inputs = new Comparison(destination.overrides(), read, accept);
+            for (Change change : changesByInputs.computeIfAbsent(inputs, key -> destination.changes(read, accept))) {
                 String key = change.key();
                 if (change.action() == Action.APPLY) {
                     changes.put(key, change.value());
