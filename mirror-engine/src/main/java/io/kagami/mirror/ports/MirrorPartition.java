@@ -12,6 +12,11 @@ public record MirrorPartition(String mirror, String topic, Uuid topicId, int par
         return topic + "-" + partition;
     }
 
+    /** The partition as consumer groups identify it. */
+    public LocalGroups.At at() {
+        return new LocalGroups.At(topic, partition);
+    }
+
     public LedgerEntry ledgerEntry(
             long timeMs, Kind kind, long first, long last, long mark, long bytes, String action, Salvaged salvaged) {
         return new LedgerEntry(

@@ -1,7 +1,6 @@
 package io.kagami.mirror.status;
 
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.Optional;
@@ -19,9 +18,5 @@ public record LogStatus(MirrorPartition id, boolean mirroring, Optional<Position
 
     public static LogStatus of(PartitionStatus status) {
         return new LogStatus(status.id(), status.phase() == Phase.MIRRORING, status.log());
-    }
-
-    public At at() {
-        return new At(id.topic(), id.partition());
     }
 }

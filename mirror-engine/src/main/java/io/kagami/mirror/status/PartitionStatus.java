@@ -5,7 +5,6 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.status.Notice;
@@ -148,10 +147,5 @@ public record PartitionStatus(
         return topic.role().trigger() == Trigger.RECOVER
                 && state != null
                 && state.recoveryIndex() < topic.desiredIndex();
-    }
-
-    /** The partition as consumer groups identify it. */
-    public At at() {
-        return new At(id.topic(), id.partition());
     }
 }

@@ -47,6 +47,6 @@ public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic, List<No
 
     /** Builds an index for lookups by partition. */
     public Map<At, PartitionStatus> byPartition() {
-        return all().collect(Collectors.toMap(PartitionStatus::at, Function.identity()));
+        return all().collect(Collectors.toMap(status -> status.id().at(), Function.identity()));
     }
 }

@@ -322,7 +322,7 @@ final class GroupSync {
                     .map(LocalTopic::topicId)
                     .collect(Collectors.toSet());
             for (LogStatus part : statuses) {
-                At at = part.at();
+                At at = part.id().at();
                 if (part.mirroring()) {
                     mirrored.add(at);
                     part.log().ifPresent(log -> logsAtStart.put(at, log));

@@ -139,7 +139,7 @@ final class OffsetClamp {
             SyncedOffset last,
             OffsetCommits commits,
             Map<FinalLog, Integer> unset) {
-        Committed current = standing.offsets().get(part.at());
+        Committed current = standing.offsets().get(part.id().at());
         if (current == null) {
             return;
         }

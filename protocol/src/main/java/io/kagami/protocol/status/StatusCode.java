@@ -503,6 +503,7 @@ public enum StatusCode {
     STOP_OF_RECOPY(
             "the topic is being recopied and is not known to have caught up; if its previous records were already truncated, `kagami ledger --mirror {mirror}` lists their salvage files",
             Remedy.FORCE),
+    RECOPY_BEGAN("a recopy of {topics} began while the command ran", Remedy.REPEAT),
     ALREADY_STOPPED("the topic was already stopped at {time}: {receipt}"),
     STOP_WITHOUT_SOURCE("the source did not respond; a stop works without it, a drain does not"),
     STOP_PENDING(

@@ -6,7 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -68,6 +70,26 @@ class RecopyGuardTest {
                             && Stops.result(response, "t1").errorCode() == 0)
                     .hasSize(1);
         });
+    }
+
+    @Test
+    void aRecopyThatOvertakesAFailoverWithAGapIsNamedForTheOtherTopics() {
+        List<Notice> causes = new ArrayList<>();
+        for (long delayMs : List.of(0, 2, 5, 10)) {
+            MirrorWorld.simulate(1, 3, Map.of(), world -> {
+                world.source.produce(Stops.mirrored(world), 100);
+                world.awaitEqual();
+                ok(world.operator.alter("throttle.rate", "1"));
+                CompletableFuture<MirrorResponse> stop =
+                        world.operator.async(() -> world.operator.stopWithGap("all", 1000L));
+                world.run(delayMs);
+                world.operator.recover("t1", Permit.RECOPY);
+                world.await("the response to the failover", stop::isDone);
+                causes.addAll(Stops.result(stop.join(), "t0").causes());
+            });
+        }
+
+        assertThat(causes).contains(StatusCode.RECOPY_BEGAN.of("t1")).doesNotContain(StatusCode.STOP_OF_RECOPY.of("m"));
     }
 
     @Test

@@ -34,7 +34,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -113,8 +112,8 @@ public final class PendingStop {
     }
 
     /** A consistent failover takes all its topics or none, and so does one with an offset gap. */
-    void refuse(List<LocalTopic> topics, Notice cause) {
-        topics.forEach(topic -> add(TopicResults.invalidState(topic.name(), cause)));
+    void refuse(List<String> topics, Notice cause) {
+        topics.forEach(topic -> add(TopicResults.invalidState(topic, cause)));
     }
 
     GroupsAtStop.Kind kind() {
@@ -168,19 +167,20 @@ public final class PendingStop {
         if (!drains() && request.permits().contains(Permit.FORCE)) {
             return admitted;
         }
-        Set<String> recopied = admitted.stream()
+        List<String> recopied = admitted.stream()
                 .filter(name -> proposed.contains(name)
                         || mirror.cluster()
                                 .topic(name)
                                 .filter(this::isRecopiedSinceAdmission)
                                 .isPresent())
-                .collect(Collectors.toSet());
-        boolean refusesAll = !recopied.isEmpty() && (isConsistent() || hasOffsetGap());
-        Map<Boolean, List<String>> refused =
-                admitted.stream().collect(Collectors.partitioningBy(name -> refusesAll || recopied.contains(name)));
-        refused.get(true)
-                .forEach(name -> add(TopicResults.invalidState(name, StatusCode.STOP_OF_RECOPY.of(mirror.name()))));
-        return refused.get(false);
+                .toList();
+        if (recopied.isEmpty()) {
+            return admitted;
+        }
+        refuse(
+                isConsistent() || hasOffsetGap() ? admitted : recopied,
+                StatusCode.RECOPY_BEGAN.of(Texts.some(recopied)));
+        return admitted.stream().filter(name -> !settled.contains(name)).toList();
     }
 
     private boolean isRecopiedSinceAdmission(LocalTopic topic) {

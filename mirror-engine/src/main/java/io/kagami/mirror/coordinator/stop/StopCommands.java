@@ -155,7 +155,7 @@ public final class StopCommands {
                 mirror.onLoop(
                         receipts.cuts().review(admitted, review -> {
                             if (review.refusal() != null) {
-                                stop.refuse(admitted, review.refusal());
+                                stop.refuse(topics, review.refusal());
                             }
                             return recordWithGap(stop, review.refusal() == null ? admitted : List.of());
                         }),
@@ -266,7 +266,7 @@ public final class StopCommands {
         return receipts.gaps().admit(topics, stop.operation().request().offsetGap(), review -> {
             review.warnings().forEach(stop.operation()::warn);
             if (review.refusal() != null) {
-                stop.refuse(admitted, review.refusal());
+                stop.refuse(topics, review.refusal());
             }
             return record(stop, review.refusal() == null ? topics : List.of());
         });

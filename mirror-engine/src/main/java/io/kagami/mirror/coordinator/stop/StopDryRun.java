@@ -226,7 +226,7 @@ final class StopDryRun {
                 : GapReview.NONE;
         Notice refusal = cutRefusal != null ? cutRefusal : gaps.refusal();
         if (refusal != null) {
-            stop.refuse(topics, refusal);
+            stop.refuse(topics.stream().map(LocalTopic::name).toList(), refusal);
             stop.finish(List.of());
             return;
         }
