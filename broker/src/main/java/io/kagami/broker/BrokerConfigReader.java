@@ -19,7 +19,8 @@ import io.kagami.broker.config.ServerFile;
 import io.kagami.broker.config.TopicKey;
 import io.kagami.broker.config.ValueRule;
 import io.kagami.broker.core.group.ConsumerLimits;
-import io.kagami.broker.core.group.ConsumerLimits.Span;
+import io.kagami.broker.core.group.GroupKey;
+import io.kagami.broker.core.group.GroupSettings;
 import io.kagami.broker.core.group.MigrationPolicy;
 import io.kagami.broker.core.group.assign.Assignor;
 import io.kagami.protocol.config.ConfigText;
@@ -35,6 +36,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -274,32 +276,41 @@ public final class BrokerConfigReader {
     }
 
     private ConsumerLimits consumers() {
-        Span session = span(BrokerKey.CONSUMER_SESSION, BrokerKey.CONSUMER_MIN_SESSION, BrokerKey.CONSUMER_MAX_SESSION);
-        Span heartbeat =
-                span(BrokerKey.CONSUMER_HEARTBEAT, BrokerKey.CONSUMER_MIN_HEARTBEAT, BrokerKey.CONSUMER_MAX_HEARTBEAT);
-        if (heartbeat.usual() >= session.usual()) {
-            throw fault(
-                    BrokerKey.CONSUMER_HEARTBEAT, "must be below group.consumer.session.timeout.ms=" + session.usual());
-        }
+        GroupSettings settings = groupSettings();
         return new ConsumerLimits(
-                session,
-                heartbeat,
-                span(
-                        BrokerKey.CONSUMER_ASSIGNMENT,
-                        BrokerKey.CONSUMER_MIN_ASSIGNMENT,
-                        BrokerKey.CONSUMER_MAX_ASSIGNMENT),
+                settings.span(GroupKey.CONSUMER_SESSION),
+                settings.span(GroupKey.CONSUMER_HEARTBEAT),
+                settings.span(GroupKey.CONSUMER_ASSIGNMENT_INTERVAL),
                 integer(BrokerKey.CONSUMER_MAX_SIZE),
                 words(BrokerKey.CONSUMER_ASSIGNORS, Assignor.values(), Assignor::kafkaName),
                 words(BrokerKey.CONSUMER_MIGRATION, MigrationPolicy.values(), MigrationPolicy::kafkaName)
-                        .get(0));
+                        .get(0),
+                settings);
     }
 
-    private Span span(BrokerKey key, BrokerKey least, BrokerKey most) {
-        try {
-            return new Span(integer(key), integer(least), integer(most));
-        } catch (IllegalArgumentException e) {
-            throw fault(key, e.getMessage());
+    private GroupSettings groupSettings() {
+        Map<String, BrokerKey> keys = BrokerKey.byKey();
+        Map<String, String> values = new TreeMap<>();
+        keys.forEach((name, key) -> {
+            if (name.startsWith("group.")) {
+                values.put(name, text(key));
+            }
+        });
+        GroupSettings settings = new GroupSettings(values);
+        for (GroupKey key : GroupKey.values()) {
+            try {
+                settings.value(key, Map.of());
+            } catch (IllegalArgumentException e) {
+                throw fault(keys.get(key.brokerKey()), e.getMessage());
+            }
         }
+        GroupKey.SESSIONS_BY_HEARTBEAT.forEach((heartbeat, session) -> {
+            int sessionMs = settings.span(session).usual();
+            if (settings.span(heartbeat).usual() >= sessionMs) {
+                throw fault(keys.get(heartbeat.brokerKey()), "must be below " + session.brokerKey() + "=" + sessionMs);
+            }
+        });
+        return settings;
     }
 
     /** Parses a non-empty, comma-separated list of names. */

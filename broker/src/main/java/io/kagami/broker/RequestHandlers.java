@@ -20,6 +20,7 @@ import io.kagami.broker.api.produce.ForwardedWrites;
 import io.kagami.broker.api.produce.ProduceHandler;
 import io.kagami.broker.api.security.MirrorAudit;
 import io.kagami.broker.api.security.SecurityApis;
+import io.kagami.broker.api.share.ShareApis;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.auth.BrokerSecurity;
 import io.kagami.broker.check.NodeCapacity;
@@ -27,8 +28,10 @@ import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.check.NodeFindings;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.config.ListenerSecurityConfig;
+import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.OffsetsTopic;
 import io.kagami.broker.coordinator.TxnTopic;
+import io.kagami.broker.core.group.GroupSettings;
 import io.kagami.broker.hang.HungDisks;
 import io.kagami.broker.heap.HeapPlan;
 import io.kagami.broker.metrics.Scrape;
@@ -53,6 +56,7 @@ import io.kagami.broker.scrub.InternalScrub;
 import io.kagami.broker.scrub.LocalScrub;
 import io.kagami.broker.scrub.ScrubCheckpoint;
 import io.kagami.broker.scrub.ScrubLoop;
+import io.kagami.broker.share.ShareLeader;
 import io.kagami.broker.time.Clocks;
 import io.kagami.log.LogDirectories;
 import io.kagami.log.disk.DiskWatch;
@@ -134,7 +138,9 @@ final class RequestHandlers {
                 config.security().controller().map(ListenerSecurityConfig::name).orElse(""),
                 node.bound()::advertised,
                 node.clocks().wall());
-        FetchHandler fetch = startFetchHandler();
+        Timer timer = Platform.current().newWheelTimer("fetch-timer", TIMER_TICK_MS);
+        started.add("timer", timer::stop);
+        FetchHandler fetch = startFetchHandler(timer);
         NodeCalls calls = new NodeCalls(cluster, node.network().peers());
         GroupApis groups = started.add(
                 "coordinators",
@@ -149,6 +155,8 @@ final class RequestHandlers {
         families.add(logHandlers(fetch));
         families.add(quorum.handlers());
         families.add(groups.handlers());
+        ShareApis shares = startShareApis(calls, groups.groups(), timer);
+        families.add(shares.handlers());
         SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
         families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));
 
@@ -200,6 +208,7 @@ final class RequestHandlers {
         families.add(MetadataApis.handlers(cluster, metadataOptions, this::isReadable, admission));
         // These stop before the parts above, so that waiting requests still get their responses.
         started.add("waiting fetches", fetch::stop);
+        started.add("share fetches", shares::stop);
         started.add("listeners", node.server()::stopAccepting);
 
         Handler routed = Apis.of(families)::apply;
@@ -212,9 +221,7 @@ final class RequestHandlers {
                 services);
     }
 
-    private FetchHandler startFetchHandler() {
-        Timer timer = Platform.current().newWheelTimer("fetch-timer", TIMER_TICK_MS);
-        started.add("timer", timer::stop);
+    private FetchHandler startFetchHandler(Timer timer) {
         BoundAddresses bound = node.bound();
         FetchHandler fetch = new FetchHandler(
                 partitions,
@@ -236,6 +243,20 @@ final class RequestHandlers {
                         registry));
         cluster.listen(fetch::follow);
         return fetch;
+    }
+
+    private ShareApis startShareApis(NodeCalls calls, GroupCoordinator coordinator, Timer timer) {
+        GroupSettings settings = node.options().groupOptions().consumers().get().settings();
+        ShareLeader leader = started.add(
+                "share partitions", new ShareLeader(cluster, partitions, calls, coordinator, settings, node.clocks()));
+        return new ShareApis(
+                cluster,
+                calls,
+                coordinator,
+                leader,
+                timer,
+                config.fetchBytesMax(),
+                node.options().heap().inflatedBytesMax());
     }
 
     private Map<Short, Handler> logHandlers(FetchHandler fetch) {

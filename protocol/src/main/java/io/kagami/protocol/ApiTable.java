@@ -83,8 +83,17 @@ public final class ApiTable {
         open(rows, 69, "ConsumerGroupDescribe", 0, 1);
         open(rows, 74, "ListConfigResources", 0, 1);
         open(rows, 75, "DescribeTopicPartitions", 0, 0);
+        open(rows, 76, "ShareGroupHeartbeat", 1, 1);
+        open(rows, 77, "ShareGroupDescribe", 1, 1);
+        open(rows, 78, "ShareFetch", 1, 2);
+        open(rows, 79, "ShareAcknowledge", 1, 2);
         open(rows, 80, "AddRaftVoter", 0, 1);
         open(rows, 81, "RemoveRaftVoter", 0, 0);
+        open(rows, 84, "ReadShareGroupState", 0, 0);
+        open(rows, 85, "WriteShareGroupState", 0, 1);
+        open(rows, 90, "DescribeShareGroupOffsets", 0, 1);
+        open(rows, 91, "AlterShareGroupOffsets", 0, 0);
+        open(rows, 92, "DeleteShareGroupOffsets", 0, 0);
         for (PrivateApi api : PrivateApi.values()) {
             rows.add(new Api(api.key(), api.wireName(), (short) 0, api.latestVersion(), (short) 0, Visibility.KAGAMI));
         }

@@ -7,6 +7,8 @@ import static io.kagami.broker.config.ValueRule.ints;
 import static io.kagami.broker.config.ValueRule.longs;
 
 import io.kagami.broker.api.BrokerSetting;
+import io.kagami.broker.core.group.GroupKey;
+import io.kagami.broker.core.group.GroupSettings;
 import io.kagami.protocol.MirrorMessages.ScrubRequest;
 import java.util.Map;
 import java.util.TreeMap;
@@ -504,6 +506,36 @@ public enum BrokerKey {
             any(ConfigDef.Type.STRING),
             Update.READ_ONLY,
             "Allowed online migration between the classic and consumer protocols: bidirectional, upgrade, downgrade or disabled."),
+    SHARE_SESSION(GroupKey.SHARE_SESSION, Bound.DEFAULT, ints(1), Update.READ_ONLY),
+    SHARE_MIN_SESSION(GroupKey.SHARE_SESSION, Bound.MIN, ints(1), Update.READ_ONLY),
+    SHARE_MAX_SESSION(GroupKey.SHARE_SESSION, Bound.MAX, ints(1), Update.READ_ONLY),
+    SHARE_HEARTBEAT(GroupKey.SHARE_HEARTBEAT, Bound.DEFAULT, ints(1), Update.READ_ONLY),
+    SHARE_MIN_HEARTBEAT(GroupKey.SHARE_HEARTBEAT, Bound.MIN, ints(1), Update.READ_ONLY),
+    SHARE_MAX_HEARTBEAT(GroupKey.SHARE_HEARTBEAT, Bound.MAX, ints(1), Update.READ_ONLY),
+    SHARE_ASSIGNMENT(GroupKey.SHARE_ASSIGNMENT_INTERVAL, Bound.DEFAULT, ints(0), Update.DYNAMIC),
+    SHARE_MIN_ASSIGNMENT(GroupKey.SHARE_ASSIGNMENT_INTERVAL, Bound.MIN, ints(0), Update.READ_ONLY),
+    SHARE_MAX_ASSIGNMENT(GroupKey.SHARE_ASSIGNMENT_INTERVAL, Bound.MAX, ints(0), Update.READ_ONLY),
+    SHARE_LOCK_DURATION(GroupKey.SHARE_LOCK_DURATION, Bound.DEFAULT, ints(1_000, 3_600_000), Update.READ_ONLY),
+    SHARE_MIN_LOCK_DURATION(GroupKey.SHARE_LOCK_DURATION, Bound.MIN, ints(1_000, 3_600_000), Update.READ_ONLY),
+    SHARE_MAX_LOCK_DURATION(GroupKey.SHARE_LOCK_DURATION, Bound.MAX, ints(1_000, 3_600_000), Update.READ_ONLY),
+    SHARE_DELIVERY_LIMIT(GroupKey.SHARE_DELIVERY_LIMIT, Bound.DEFAULT, ints(2, 25), Update.READ_ONLY),
+    SHARE_MIN_DELIVERY_LIMIT(GroupKey.SHARE_DELIVERY_LIMIT, Bound.MIN, ints(2, 25), Update.READ_ONLY),
+    SHARE_MAX_DELIVERY_LIMIT(GroupKey.SHARE_DELIVERY_LIMIT, Bound.MAX, ints(2, 25), Update.READ_ONLY),
+    SHARE_RECORD_LOCKS(GroupKey.SHARE_RECORD_LOCKS, Bound.DEFAULT, ints(100, 10_000), Update.READ_ONLY),
+    SHARE_MIN_RECORD_LOCKS(GroupKey.SHARE_RECORD_LOCKS, Bound.MIN, ints(100, 10_000), Update.READ_ONLY),
+    SHARE_MAX_RECORD_LOCKS(GroupKey.SHARE_RECORD_LOCKS, Bound.MAX, ints(100, 10_000), Update.READ_ONLY),
+    SHARE_MAX_SIZE(
+            "group.share.max.size",
+            Integer.toString(GroupSettings.DEFAULT.shareMembersMax()),
+            ints(1, 1_000),
+            Update.READ_ONLY,
+            "Maximum number of members in a share group."),
+    SHARE_SESSIONS(
+            "group.share.max.share.sessions",
+            Integer.toString(GroupSettings.DEFAULT.shareSessionsMax()),
+            ints(1),
+            Update.READ_ONLY,
+            "Maximum number of share sessions on this broker."),
     OFFSET_METADATA(
             "offset.metadata.max.bytes",
             "4096",
@@ -727,6 +759,13 @@ public enum BrokerKey {
         DYNAMIC
     }
 
+    /** What a broker key is for a group config. */
+    private enum Bound {
+        DEFAULT,
+        MIN,
+        MAX
+    }
+
     private final String key;
     private final String defaultValue;
     private final ValueRule rule;
@@ -739,6 +778,28 @@ public enum BrokerKey {
         this.rule = rule;
         this.update = update;
         this.doc = doc;
+    }
+
+    BrokerKey(GroupKey group, Bound bound, ValueRule rule, Update update) {
+        this(
+                switch (bound) {
+                    case DEFAULT -> group.brokerKey();
+                    case MIN -> group.minKey();
+                    case MAX -> group.maxKey();
+                },
+                Integer.toString(
+                        switch (bound) {
+                            case DEFAULT -> group.span().usual();
+                            case MIN -> group.span().min();
+                            case MAX -> group.span().max();
+                        }),
+                rule,
+                update,
+                switch (bound) {
+                            case DEFAULT -> "Default for";
+                            case MIN -> "Lower bound of";
+                            case MAX -> "Upper bound of";
+                        } + " the group config " + group.key() + ".");
     }
 
     /** The broker-level default of a topic config. */

@@ -6,8 +6,9 @@ import io.kagami.broker.config.ConfigEdits.Changes;
 import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.StoredGroupConfigs;
-import io.kagami.broker.core.group.ConsumerLimits;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
+import io.kagami.broker.core.group.GroupKey;
+import io.kagami.broker.core.group.GroupSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
@@ -26,45 +26,6 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 
 /** Describes and alters the GROUP config resource. The group need not exist. */
 public final class GroupConfigs {
-    /** One time: its name of a group, and what it is for. The broker's names are the same behind {@code group.}. */
-    private record Setting(String key, Span usual, String doc) {
-        /** The broker's settings that a group without its own has; the first holds. */
-        List<DescribeConfigsSynonym> ofBroker(BrokerValues broker) {
-            List<DescribeConfigsSynonym> values = broker.all("group." + key);
-            return values.isEmpty()
-                    ? List.of(BrokerValues.value(
-                            "group." + key, Integer.toString(usual.usual()), ConfigSource.DEFAULT_CONFIG))
-                    : values;
-        }
-
-        Span span(BrokerValues broker) {
-            String name = key.substring("consumer.".length());
-            return new Span(
-                    Integer.parseInt(ofBroker(broker).get(0).value().trim()),
-                    number(broker, "group.consumer.min." + name, usual.min()),
-                    number(broker, "group.consumer.max." + name, usual.max()));
-        }
-
-        private static int number(BrokerValues broker, String key, int usual) {
-            List<DescribeConfigsSynonym> values = broker.all(key);
-            return values.isEmpty() ? usual : Integer.parseInt(values.get(0).value());
-        }
-    }
-
-    private static final List<Setting> SETTINGS = List.of(
-            new Setting(
-                    ConsumerLimits.SESSION,
-                    ConsumerLimits.DEFAULT.session(),
-                    "Time without a heartbeat after which a member is removed from the group."),
-            new Setting(
-                    ConsumerLimits.HEARTBEAT,
-                    ConsumerLimits.DEFAULT.heartbeat(),
-                    "Interval between the heartbeats of a member."),
-            new Setting(
-                    ConsumerLimits.ASSIGNMENT_INTERVAL,
-                    ConsumerLimits.DEFAULT.assignmentInterval(),
-                    "Minimum time between two assignment computations."));
-
     private final Cluster cluster;
     private final ConfigContext context;
 
@@ -77,24 +38,32 @@ public final class GroupConfigs {
         return overrides(StoredGroupConfigs.of(cluster.image(), group));
     }
 
+    private GroupSettings settings() {
+        BrokerValues broker = BrokerValues.of(cluster, context);
+        Map<String, String> values = new HashMap<>();
+        for (GroupKey key : GroupKey.values()) {
+            for (String name : List.of(key.brokerKey(), key.minKey(), key.maxKey())) {
+                broker.all(name).stream().findFirst().ifPresent(first -> values.put(name, first.value()));
+            }
+        }
+        return new GroupSettings(values);
+    }
+
     /** The overrides in effect. As in the coordinator, a synced value is clamped to the broker's bounds. */
     public Map<String, String> overrides(StoredGroupConfigs stored) {
         Map<String, String> overrides = new HashMap<>(stored.own());
-        for (Setting setting : SETTINGS) {
-            String synced = stored.synced().get(setting.key());
-            if (synced != null) {
-                Span span = setting.span(BrokerValues.of(cluster, context));
-                overrides.putIfAbsent(setting.key(), Integer.toString(span.of(synced)));
-            }
-        }
+        GroupSettings settings = stored.synced().isEmpty() ? GroupSettings.DEFAULT : settings();
+        stored.synced().keySet().forEach(name -> GroupKey.find(name)
+                .ifPresent(key -> overrides.putIfAbsent(name, settings.value(key, stored.synced()))));
         return overrides;
     }
 
-    public Map<String, Integer> defaults() {
-        BrokerValues broker = BrokerValues.of(cluster, context);
-        Map<String, Integer> defaults = new LinkedHashMap<>();
-        SETTINGS.forEach(
-                setting -> defaults.put(setting.key(), setting.span(broker).usual()));
+    public Map<String, String> defaults() {
+        GroupSettings settings = settings();
+        Map<String, String> defaults = new LinkedHashMap<>();
+        for (GroupKey key : GroupKey.values()) {
+            defaults.put(key.key(), settings.value(key, Map.of()));
+        }
         return defaults;
     }
 
@@ -104,27 +73,31 @@ public final class GroupConfigs {
             return ConfigResults.refused(Errors.INVALID_REQUEST, "Group name must not be empty");
         }
         DescribeConfigsResult result = new DescribeConfigsResult();
-        for (Setting setting : SETTINGS) {
-            if (wanted == null || wanted.contains(setting.key())) {
-                result.configs().add(describe(setting, own(group).get(setting.key()), synonyms, docs));
+        Map<String, String> own = own(group);
+        for (GroupKey key : GroupKey.values()) {
+            if (wanted == null || wanted.contains(key.key())) {
+                result.configs().add(describe(key, own.get(key.key()), synonyms, docs));
             }
         }
         return result;
     }
 
-    private DescribeConfigsResourceResult describe(Setting setting, String own, boolean synonyms, boolean docs) {
+    private DescribeConfigsResourceResult describe(GroupKey key, String own, boolean synonyms, boolean docs) {
         List<DescribeConfigsSynonym> values = new ArrayList<>();
         if (own != null) {
-            String printed = TopicConfigs.printed(setting.key(), own, ConfigDef.Type.INT);
-            values.add(BrokerValues.value(setting.key(), printed, ConfigSource.GROUP_CONFIG));
+            values.add(BrokerValues.value(
+                    key.key(), TopicConfigs.printed(key.key(), own, key.type()), ConfigSource.GROUP_CONFIG));
         }
-        values.addAll(setting.ofBroker(BrokerValues.of(cluster, context)));
+        values.addAll(BrokerValues.of(cluster, context).all(key.brokerKey()));
+        DescribeConfigsSynonym first = values.isEmpty()
+                ? BrokerValues.value(key.key(), key.defaultValue(), ConfigSource.DEFAULT_CONFIG)
+                : values.get(0);
         return new DescribeConfigsResourceResult()
-                .setName(setting.key())
-                .setValue(values.get(0).value())
-                .setConfigSource(values.get(0).source())
-                .setConfigType(ConfigType.INT.id())
-                .setDocumentation(docs ? setting.doc() : null)
+                .setName(key.key())
+                .setValue(first.value())
+                .setConfigSource(first.source())
+                .setConfigType(ConfigType.valueOf(key.type().name()).id())
+                .setDocumentation(docs ? key.doc() : null)
                 .setSynonyms(synonyms ? values : List.of());
     }
 
@@ -139,6 +112,11 @@ public final class GroupConfigs {
         if (refusal == null) {
             refusal = problem(ConfigEdits.after(own(group), changes));
         }
+        if (refusal == null
+                && !cluster.image().brokers().hasFormat8()
+                && changes.keySet().stream().anyMatch(key -> !key.startsWith("consumer."))) {
+            refusal = invalid("The configs of share groups and streams groups need all nodes to be upgraded.");
+        }
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);
         }
@@ -148,40 +126,41 @@ public final class GroupConfigs {
                 .toCompletableFuture();
     }
 
-    /** What is wrong with a group's settings as they would be, or null: first names, then what is no number, then bounds. */
+    /** The first unknown name or else invalid value, apart from the broker's bounds; null if there is none. */
+    public static Refusal malformed(Map<String, String> values) {
+        for (String name : values.keySet()) {
+            if (GroupKey.find(name).isEmpty()) {
+                return invalid("Unknown group config name: " + name);
+            }
+        }
+        try {
+            values.forEach((name, value) -> GroupKey.find(name).orElseThrow().parse(value));
+            return null;
+        } catch (ConfigException e) {
+            return invalid(e.getMessage());
+        }
+    }
+
+    /** What is wrong with a group's overrides as they would be, or null. */
     public Refusal problem(Map<String, String> after) {
-        for (String key : after.keySet()) {
-            if (SETTINGS.stream().noneMatch(setting -> setting.key().equals(key))) {
-                return invalid("Unknown group config name: " + key);
+        Refusal malformed = malformed(after);
+        if (malformed != null) {
+            return malformed;
+        }
+        GroupSettings settings = settings();
+        for (GroupKey key : GroupKey.values()) {
+            String value = after.get(key.key());
+            if (value != null && key.span() != null && !key.parse(value).equals(settings.number(key, after))) {
+                Span span = settings.span(key);
+                return invalid(key.key() + " must be in the range " + span.min() + " to " + span.max() + " inclusive.");
             }
         }
-        Map<String, Integer> values = new HashMap<>();
-        Map<String, Span> spans = new LinkedHashMap<>();
-        for (Setting setting : SETTINGS) {
-            Span span = setting.span(BrokerValues.of(cluster, context));
-            spans.put(setting.key(), span);
-            String text = after.get(setting.key());
-            try {
-                values.put(
-                        setting.key(),
-                        text == null
-                                ? span.usual()
-                                : (Integer) ConfigDef.parseType(setting.key(), text, ConfigDef.Type.INT));
-            } catch (ConfigException e) {
-                return invalid(e.getMessage());
-            }
-        }
-        for (Map.Entry<String, Span> each : spans.entrySet()) {
-            int value = values.get(each.getKey());
-            Span span = each.getValue();
-            if (value < span.min() || value > span.max()) {
-                return invalid(
-                        each.getKey() + " must be in the range " + span.min() + " to " + span.max() + " inclusive.");
-            }
-        }
-        return values.get(ConsumerLimits.HEARTBEAT) < values.get(ConsumerLimits.SESSION)
-                ? null
-                : invalid(ConsumerLimits.HEARTBEAT + " must be below " + ConsumerLimits.SESSION + ".");
+        return GroupKey.SESSIONS_BY_HEARTBEAT.entrySet().stream()
+                .filter(pair -> settings.number(pair.getKey(), after) >= settings.number(pair.getValue(), after))
+                .min(Map.Entry.comparingByKey())
+                .map(pair -> invalid(pair.getKey().key() + " must be below "
+                        + pair.getValue().key() + "."))
+                .orElse(null);
     }
 
     private static Refusal invalid(String message) {

@@ -203,6 +203,9 @@ public final class CoordinatorGroups {
     }
 
     private static String hint(Errors error) {
+        if (error == Errors.GROUP_ID_NOT_FOUND) {
+            return "; it is a share group on the source but not on the destination, so delete it there or add it to groups.exclude";
+        }
         return error == Errors.POLICY_VIOLATION
                 ? "; the coordinator has no room for further synced offsets, so delete unused groups, raise coordinator.state.max.bytes or add the group to groups.exclude"
                 : "";
@@ -230,7 +233,7 @@ public final class CoordinatorGroups {
                         shardId,
                         host -> host.change(
                                 OffsetDeleteResponseData.class,
-                                (shard, token, now) -> shard.onDeleteOffsets(
+                                (shard, token, now) -> shard.onMirrorDelete(
                                         token,
                                         deletion(group, changes, current, standing(shard, group, changes.keySet())),
                                         now)))

@@ -32,7 +32,7 @@ public final class CoordinatorMemory {
         return used.get();
     }
 
-    Share newShare() {
+    public Share newShare() {
         return new Share();
     }
 
@@ -58,8 +58,8 @@ public final class CoordinatorMemory {
         return false;
     }
 
-    /** The part of one shard, used on its loop only. What it grants is reserved until {@link #settle}, so that two shards cannot take the same room. */
-    final class Share implements Allowance {
+    /** The part of one shard or other owner, which uses it from one thread at a time. What it grants is reserved until {@link #settle}, so that two shards cannot take the same room. */
+    public final class Share implements Allowance {
         private long held;
         private long heldByOffsets;
 
@@ -83,7 +83,7 @@ public final class CoordinatorMemory {
         }
 
         /** @param bytes what the shard holds now, which may be above the limit */
-        void settle(long bytes, long offsetBytes) {
+        public void settle(long bytes, long offsetBytes) {
             if (offsetBytes != heldByOffsets) {
                 usedByOffsets.addAndGet(offsetBytes - heldByOffsets);
                 heldByOffsets = offsetBytes;

@@ -10,6 +10,7 @@ import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.metrics.GroupLag.Group;
 import io.kagami.broker.metrics.GroupLag.Offset;
 import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.mirror.core.group.ShareState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -62,8 +63,14 @@ final class GroupMeters {
         for (String id : shard.groupIds()) {
             List<Offset> offsets = shard.committedBy(id, topics).stream()
                     .filter(row -> row.value().offset() >= 0)
-                    .map(row ->
-                            new Offset(row.topic(), row.partition(), row.value().offset()))
+                    .map(row -> new Offset(
+                            row.topic(),
+                            row.partition(),
+                            row.value().offset()
+                                    + ShareState.parse(
+                                                    row.value().offset(),
+                                                    row.value().metadata())
+                                            .doneCount()))
                     .toList();
             groups.add(new Group(id, shard.membersOf(id), offsets));
         }

@@ -18,6 +18,7 @@ public final class Session {
     private final String listener;
     private final Executor executor;
     private volatile boolean closed;
+    private Runnable onClose;
     private volatile String user = ANONYMOUS;
     private volatile Supplier<Access> access = () -> Access.UNRESTRICTED;
     private volatile boolean loginPending;
@@ -62,6 +63,17 @@ public final class Session {
         closed = true;
         if (quotaAccount != null) {
             quotaAccount.close();
+        }
+        if (onClose != null) {
+            onClose.run();
+        }
+    }
+
+    /** Replaces the previous action. On the connection's I/O thread, where it runs too, possibly more than once. */
+    public void onClose(Runnable action) {
+        onClose = action;
+        if (closed) {
+            action.run();
         }
     }
 

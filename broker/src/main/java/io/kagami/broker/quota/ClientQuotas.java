@@ -18,6 +18,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
@@ -58,7 +59,9 @@ public final class ClientQuotas implements Handler {
                 .orElse(null);
         ConnectionQuotas.Limits limits = new ConnectionQuotas.Limits(
                 request.body() instanceof ProduceRequestData ? limit.apply(QuotaType.PRODUCE) : null,
-                request.body() instanceof FetchRequestData ? limit.apply(QuotaType.FETCH) : null,
+                request.body() instanceof FetchRequestData || request.body() instanceof ShareFetchRequestData
+                        ? limit.apply(QuotaType.FETCH)
+                        : null,
                 limit.apply(QuotaType.REQUEST));
         if (limits.produce() == null && limits.fetch() == null && limits.request() == null) {
             return next.handle(request, session);

@@ -13,6 +13,7 @@ import java.util.function.IntPredicate;
 import java.util.function.ObjIntConsumer;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.slf4j.Logger;
@@ -70,7 +71,11 @@ final class ConnectionQuotas implements QuotaAccount {
         int requestWaitMs = limits.request() == null || limits.request().equals(admittedRequest)
                 ? 0
                 : buckets.charge(limits.request(), 0).beforeMs();
-        int waitMs = Math.max(produceWaitMs, requestWaitMs);
+        // Locked records cannot be withheld, so a share fetch waits for the debt instead.
+        int fetchWaitMs = limits.fetch() != null && request.body() instanceof ShareFetchRequestData
+                ? Math.min(buckets.charge(limits.fetch(), 0).beforeMs(), REPEATED_WAIT_MS_MAX)
+                : 0;
+        int waitMs = Math.max(fetchWaitMs, Math.max(produceWaitMs, requestWaitMs));
         if (waitMs == 0) {
             return start(request, limits, produced.afterMs());
         }
@@ -79,6 +84,7 @@ final class ConnectionQuotas implements QuotaAccount {
         }
         throttled.accept(QuotaType.PRODUCE, produceWaitMs);
         throttled.accept(QuotaType.REQUEST, requestWaitMs);
+        throttled.accept(QuotaType.FETCH, fetchWaitMs);
         CompletableFuture<Void> turn = new CompletableFuture<>();
         CompletionStage<ApiMessage> response = turn.thenCompose(due -> session.closed()
                 ? afterDisconnect(request, limits, waitMs)
@@ -155,7 +161,7 @@ final class ConnectionQuotas implements QuotaAccount {
         reservation.cancel();
     }
 
-    /** One Fetch request. It is judged when it completes, because many can wait for the same records. */
+    /** One Fetch or ShareFetch request. It is judged when it completes, because many can wait for the same records. */
     private final class Fetch implements IntPredicate {
         private final Limit limit;
         private final short version;
@@ -165,8 +171,11 @@ final class ConnectionQuotas implements QuotaAccount {
         Fetch(Request request, Limit limit) {
             this.limit = limit;
             this.version = request.version();
-            FetchRequestData body = (FetchRequestData) request.body();
-            body.setMaxBytes(Math.min(body.maxBytes(), reservation.bytesMax(limit)));
+            if (request.body() instanceof FetchRequestData body) {
+                body.setMaxBytes(Math.min(body.maxBytes(), reservation.bytesMax(limit)));
+            } else if (request.body() instanceof ShareFetchRequestData body) {
+                body.setMaxBytes(Math.min(body.maxBytes(), reservation.bytesMax(limit)));
+            }
         }
 
         @Override

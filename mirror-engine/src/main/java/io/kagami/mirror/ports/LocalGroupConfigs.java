@@ -11,15 +11,15 @@ public interface LocalGroupConfigs {
      * @param synced the overrides that the source had at the last sync
      * @param overrides the overrides in effect
      */
-    record Stored(String mirror, Map<String, Integer> synced, Map<String, Integer> overrides) {}
+    record Stored(String mirror, Map<String, String> synced, Map<String, String> overrides) {}
 
     /** The broker's value for each group config that it supports. */
-    Map<String, Integer> defaults();
+    Map<String, String> defaults();
 
     Stored get(String group);
 
     Set<String> groupsSyncedBy(String mirror);
 
     /** Replaces the group's synced values. Fails if its members could not run with them, or until all nodes have format 8. */
-    CompletionStage<?> store(String mirror, String group, Map<String, Integer> synced);
+    CompletionStage<?> store(String mirror, String group, Map<String, String> synced);
 }

@@ -27,8 +27,8 @@ public final class SourceGroupConfigs {
      * @param defaults the values that groups inherit from the source's brokers
      */
     public record Found(
-            Map<String, Map<String, Integer>> overrides,
-            Map<String, Integer> defaults,
+            Map<String, Map<String, String>> overrides,
+            Map<String, String> defaults,
             Set<String> denied,
             Map<String, String> failures) {}
 
@@ -60,17 +60,12 @@ public final class SourceGroupConfigs {
     }
 
     private void onConfigs(String group, List<ConfigEntry> configs) {
-        Map<String, Integer> overrides = new TreeMap<>();
+        Map<String, String> overrides = new TreeMap<>();
         for (ConfigEntry config : configs) {
             if (keys.contains(config.name()) && config.value() != null) {
-                Map<String, Integer> values =
+                Map<String, String> values =
                         config.source() == ConfigEntry.GROUP_OVERRIDE ? overrides : found.defaults();
-                try {
-                    values.put(config.name(), Integer.valueOf(config.value().trim()));
-                } catch (NumberFormatException e) {
-                    found.failures().put(group, config.name() + " is not an integer on the source");
-                    return;
-                }
+                values.put(config.name(), config.value().trim());
             }
         }
         found.overrides().put(group, overrides);

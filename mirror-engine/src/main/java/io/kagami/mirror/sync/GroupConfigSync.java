@@ -46,7 +46,7 @@ final class GroupConfigSync {
 
     private final Set<String> denied = new TreeSet<>();
     private final Map<String, String> failures = new TreeMap<>();
-    private final Map<String, Integer> sourceDefaults = new TreeMap<>();
+    private final Map<String, String> sourceDefaults = new TreeMap<>();
     private long nextIntervalMs = Long.MIN_VALUE;
     private long nextSweepMs = Long.MIN_VALUE;
     private boolean running;
@@ -124,7 +124,7 @@ final class GroupConfigSync {
                     failures.keySet().removeAll(groups);
                     failures.putAll(found.failures());
                     sourceDefaults.putAll(found.defaults());
-                    Map<String, Map<String, Integer>> wanted = found.overrides();
+                    Map<String, Map<String, String>> wanted = found.overrides();
                     List<String> changed = wanted.keySet().stream()
                             .filter(group -> !local().get(group).synced().equals(wanted.get(group)))
                             .toList();
@@ -132,7 +132,7 @@ final class GroupConfigSync {
                 });
     }
 
-    private CompletableFuture<Void> store(String group, Map<String, Integer> values) {
+    private CompletableFuture<Void> store(String group, Map<String, String> values) {
         CompletableFuture<Void> done = new CompletableFuture<>();
         String owner = local().get(group).mirror();
         // Two sources with the same group would otherwise overwrite each other in every round.
@@ -218,7 +218,7 @@ final class GroupConfigSync {
         return notices;
     }
 
-    private static String describe(String group, String key, int destination, int source) {
+    private static String describe(String group, String key, String destination, String source) {
         return Printable.of(group) + " (" + key + "=" + destination + ", source " + source + ")";
     }
 

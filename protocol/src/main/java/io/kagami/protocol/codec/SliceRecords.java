@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.ShareFetchResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.RecordsSend;
@@ -93,7 +94,13 @@ public final class SliceRecords implements BaseRecords {
 
     /** Releases every range that a response holds; for a response that will not be sent. */
     public static void releaseAll(ApiMessage response) {
-        if (response instanceof FetchResponseData fetch) {
+        if (response instanceof ShareFetchResponseData fetch) {
+            fetch.responses().forEach(topic -> topic.partitions().forEach(partition -> {
+                if (partition.records() instanceof SliceRecords slice) {
+                    slice.release();
+                }
+            }));
+        } else if (response instanceof FetchResponseData fetch) {
             for (FetchResponseData.FetchableTopicResponse topic : fetch.responses()) {
                 for (FetchResponseData.PartitionData partition : topic.partitions()) {
                     if (partition.records() instanceof SliceRecords slice) {

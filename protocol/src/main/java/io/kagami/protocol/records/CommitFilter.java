@@ -22,13 +22,18 @@ public final class CommitFilter {
 
     /** Must be called for every batch, in offset order. It is false for control batches and aborted ones. */
     public boolean isCommitted(BatchView batch) {
-        while (!ahead.isEmpty() && ahead.peek().firstOffset() <= batch.lastOffset()) {
+        return isCommitted(batch.lastOffset(), batch.producerId(), batch.transactional(), batch.control());
+    }
+
+    /** As the other, from the fields of a batch header. */
+    public boolean isCommitted(long lastOffset, long producerId, boolean transactional, boolean control) {
+        while (!ahead.isEmpty() && ahead.peek().firstOffset() <= lastOffset) {
             aborting.add(ahead.remove().producerId());
         }
-        if (batch.control()) {
-            aborting.remove(batch.producerId());
+        if (control) {
+            aborting.remove(producerId);
             return false;
         }
-        return !batch.transactional() || !aborting.contains(batch.producerId());
+        return !transactional || !aborting.contains(producerId);
     }
 }

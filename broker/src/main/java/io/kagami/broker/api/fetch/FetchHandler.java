@@ -344,7 +344,7 @@ public final class FetchHandler implements Handler {
     }
 
     /** Checks each topic once per read. A waiting fetch reads again, so it does not outlast a revoked ACL. */
-    private static Predicate<String> readableTopics(Access access) {
+    public static Predicate<String> readableTopics(Access access) {
         if (access.equals(Access.UNRESTRICTED)) {
             return topic -> true;
         }

@@ -26,7 +26,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Reads one partition for a fetch: checks in Apache Kafka's order, then a slice of the log. Any thread; never waits. */
-final class FetchReader {
+public final class FetchReader {
     private static final Logger LOG = LoggerFactory.getLogger(FetchReader.class);
 
     /** Zero-length, not null: librdkafka takes null records for a protocol error. */
@@ -54,7 +54,7 @@ final class FetchReader {
 
     private final Partitions partitions;
 
-    static SliceRecords empty() {
+    public static SliceRecords empty() {
         return EMPTY;
     }
 
@@ -112,7 +112,7 @@ final class FetchReader {
     }
 
     /** Clients retry until damage is repaired, and the repair logs it once. Views are stale while it replaces a segment. */
-    static void logFailure(Partition partition, long offset, Exception failure) {
+    public static void logFailure(Partition partition, long offset, Exception failure) {
         boolean expected =
                 failure instanceof StaleViewException || (failure instanceof StorageFault fault && fault.isDamage());
         (expected ? LOG.atDebug() : LOG.atWarn())
@@ -192,7 +192,7 @@ final class FetchReader {
     }
 
     /** Whether the log goes on behind the slice, below the limit: in a later segment, or beyond the byte limit. */
-    private static boolean more(LogView view, LogSlice slice, long upper) {
+    public static boolean more(LogView view, LogSlice slice, long upper) {
         Optional<LogSlice> last;
         try {
             last = view.read(upper - 1, upper, 1, true);
@@ -208,7 +208,7 @@ final class FetchReader {
         }
     }
 
-    private static List<AbortedTransaction> aborted(LogView view, LogSlice slice) {
+    public static List<AbortedTransaction> aborted(LogView view, LogSlice slice) {
         List<AbortedTransaction> listed = new ArrayList<>();
         for (AbortedTxn each : view.abortedIn(slice)) {
             listed.add(new AbortedTransaction().setProducerId(each.producerId()).setFirstOffset(each.firstOffset()));

@@ -11,7 +11,7 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /** Finds records by time, exactly: the indexes lead to a batch, its records decide. */
-final class TimeLookup {
+public final class TimeLookup {
     /** Batches looked at behind the first; more than one only where compaction took the records that carried a batch's largest time. */
     private static final int BATCHES_MAX = 10_000;
 
@@ -29,7 +29,7 @@ final class TimeLookup {
     private final LogView view;
     private final int inflatedBytesMax;
 
-    TimeLookup(LogView view, int inflatedBytesMax) {
+    public TimeLookup(LogView view, int inflatedBytesMax) {
         this.view = view;
         this.inflatedBytesMax = inflatedBytesMax;
     }
@@ -39,7 +39,7 @@ final class TimeLookup {
      *
      * @throws io.kagami.protocol.records.MalformedRecords when a batch cannot be read
      */
-    Optional<TimestampOffset> firstAtOrAfter(long timestampMs) throws IOException {
+    public Optional<TimestampOffset> firstAtOrAfter(long timestampMs) throws IOException {
         Optional<LogSlice> next = view.batchAtOrAfter(timestampMs);
         for (int i = 0; next.isPresent() && i < BATCHES_MAX; i++) {
             BatchView batch = read(next.get());

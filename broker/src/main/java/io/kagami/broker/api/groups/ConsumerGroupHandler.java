@@ -68,7 +68,7 @@ public final class ConsumerGroupHandler {
                                 return found == null
                                         ? failed(groupId, Errors.GROUP_ID_NOT_FOUND)
                                                 .setErrorMessage("Group " + Printable.shorten(groupId)
-                                                        + (shard.describe(groupId) == null
+                                                        + (!shard.has(groupId)
                                                                 ? " not found."
                                                                 : " is not a consumer group."))
                                         : found;

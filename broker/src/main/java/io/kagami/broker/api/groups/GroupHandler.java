@@ -41,8 +41,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * JoinGroup 0-9, SyncGroup 0-5, Heartbeat 0-4, LeaveGroup 0-5, ListGroups 0-5, DescribeGroups 0-6, DeleteGroups 0-3 of the classic
- * protocol. Left out: the share and streams protocols (their api keys are not in the table), throttling. The consumer protocol is in
- * {@link ConsumerGroupHandler}; lists and deletions are of groups of both kinds.
+ * protocol. The other protocols have their own handlers, but lists and deletions cover groups of all types.
  */
 public final class GroupHandler {
     private static final short NO_PROTOCOL_FROM = 7;
@@ -164,9 +163,7 @@ public final class GroupHandler {
                     groupId,
                     host -> host.read(DescribedGroup.class, shard -> {
                         DescribedGroup found = shard.describe(groupId);
-                        return found == null
-                                ? unknown(groupId, shard.describeConsumerGroup(groupId) != null, request.version())
-                                : found;
+                        return found == null ? unknown(groupId, shard.has(groupId), request.version()) : found;
                     }));
             parts.add(part.exceptionally(failure -> new DescribedGroup()
                             .setGroupId(groupId)
@@ -184,17 +181,17 @@ public final class GroupHandler {
         });
     }
 
-    private static DescribedGroup unknown(String groupId, boolean ofConsumers, short version) {
+    private static DescribedGroup unknown(String groupId, boolean ofOtherType, short version) {
         DescribedGroup group = new DescribedGroup().setGroupId(groupId).setGroupState("Dead");
         return version < GROUP_ID_NOT_FOUND_FROM
                 ? group
                 : group.setErrorCode(Errors.GROUP_ID_NOT_FOUND.code())
                         .setErrorMessage("Group " + Printable.shorten(groupId)
-                                + (ofConsumers ? " is not a classic group." : " not found."));
+                                + (ofOtherType ? " is not a classic group." : " not found."));
     }
 
     /** Without access control everybody may do all there is to do with a group. */
-    static int everythingOnGroups() {
+    public static int everythingOnGroups() {
         int bits = 0;
         for (AclOperation operation : List.of(
                 AclOperation.READ,
@@ -230,7 +227,7 @@ public final class GroupHandler {
         return atShard(coordinator, groupId, question);
     }
 
-    static <T> CompletionStage<T> atShard(
+    public static <T> CompletionStage<T> atShard(
             GroupCoordinator coordinator, String groupId, Function<ShardHost, CompletionStage<T>> question) {
         try {
             return question.apply(coordinator.hostOf(groupId));

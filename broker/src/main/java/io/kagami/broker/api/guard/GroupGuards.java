@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.DescribedGroup;
@@ -32,12 +33,17 @@ import org.apache.kafka.common.requests.FindCoordinatorRequest;
 /** Guards of the APIs that find, describe and delete groups. */
 final class GroupGuards {
 
+    static final String HIDDEN_TOPICS = "Describing a group needs DESCRIBE on all of its topics.";
+
     private static final short BATCHED_LOOKUP_FROM = 4;
 
     private GroupGuards() {}
 
     static CompletionStage<ApiMessage> findCoordinator(Call call) {
         FindCoordinatorRequestData body = call.body(FindCoordinatorRequestData.class);
+        if (body.keyType() == FindCoordinatorRequest.CoordinatorType.SHARE.id()) {
+            return Guard.cluster(AclOperation.CLUSTER_ACTION).check(call);
+        }
         boolean group = body.keyType() == FindCoordinatorRequest.CoordinatorType.GROUP.id();
         if (!group && body.keyType() != FindCoordinatorRequest.CoordinatorType.TRANSACTION.id()) {
             return call.proceed(); // the handler rejects all other key types
@@ -60,8 +66,13 @@ final class GroupGuards {
     /** The coordinator filters the topics of a regular expression. */
     static CompletionStage<ApiMessage> consumerHeartbeat(Call call) {
         ConsumerGroupHeartbeatRequestData body = call.body(ConsumerGroupHeartbeatRequestData.class);
-        return call.require(READ, GROUP, body.groupId(), allowed -> {
-            for (String topic : Objects.requireNonNullElse(body.subscribedTopicNames(), List.<String>of())) {
+        return subscription(call, body.groupId(), body.subscribedTopicNames());
+    }
+
+    /** @param topics may be null */
+    static CompletionStage<ApiMessage> subscription(Call call, String groupId, List<String> topics) {
+        return call.require(READ, GROUP, groupId, allowed -> {
+            for (String topic : Objects.requireNonNullElse(topics, List.<String>of())) {
                 if (!call.access().check(DESCRIBE, TOPIC, topic)) {
                     return call.fail(Errors.TOPIC_AUTHORIZATION_FAILED, call.denial(DESCRIBE, TOPIC, topic));
                 }
@@ -106,7 +117,7 @@ final class GroupGuards {
                 : new DescribedGroup()
                         .setGroupId(group.groupId())
                         .setErrorCode(Call.TOPIC_DENIED)
-                        .setErrorMessage("Describing a group needs DESCRIBE on all of its topics.");
+                        .setErrorMessage(HIDDEN_TOPICS);
     }
 
     static CompletionStage<ApiMessage> list(Call call) {

@@ -4,6 +4,8 @@ import static io.kagami.protocol.acl.AclResource.GROUP;
 import static io.kagami.protocol.acl.AclResource.TRANSACTIONAL_ID;
 import static org.apache.kafka.common.acl.AclOperation.ALTER;
 import static org.apache.kafka.common.acl.AclOperation.ALTER_CONFIGS;
+import static org.apache.kafka.common.acl.AclOperation.CLUSTER_ACTION;
+import static org.apache.kafka.common.acl.AclOperation.DELETE;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
 import static org.apache.kafka.common.acl.AclOperation.READ;
@@ -22,6 +24,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DeleteShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -58,7 +62,8 @@ public final class GuardedApis implements Handler {
     private static Guard guardOf(ApiKeys api) {
         return switch (api) {
             case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE -> Guard.OPEN;
-            case FETCH, METADATA, DESCRIBE_TOPIC_PARTITIONS, DESCRIBE_CLUSTER -> Guard.IN_HANDLER;
+            case FETCH, METADATA, DESCRIBE_TOPIC_PARTITIONS, DESCRIBE_CLUSTER, DESCRIBE_SHARE_GROUP_OFFSETS ->
+                Guard.IN_HANDLER;
             case PRODUCE -> PartitionGuards::produce;
             case LIST_OFFSETS -> PartitionGuards::listOffsets;
             case OFFSET_FOR_LEADER_EPOCH -> PartitionGuards::offsetForLeaderEpoch;
@@ -77,6 +82,23 @@ public final class GuardedApis implements Handler {
             case LEAVE_GROUP -> Guard.single(READ, GROUP, LeaveGroupRequestData.class, LeaveGroupRequestData::groupId);
             case CONSUMER_GROUP_HEARTBEAT -> GroupGuards::consumerHeartbeat;
             case CONSUMER_GROUP_DESCRIBE -> GroupGuards::describeConsumerGroups;
+            case SHARE_GROUP_HEARTBEAT -> ShareGuards::heartbeat;
+            case SHARE_GROUP_DESCRIBE -> ShareGuards::describe;
+            case SHARE_FETCH -> ShareGuards::fetch;
+            case SHARE_ACKNOWLEDGE -> ShareGuards::acknowledge;
+            case ALTER_SHARE_GROUP_OFFSETS ->
+                Guard.single(
+                        READ,
+                        GROUP,
+                        AlterShareGroupOffsetsRequestData.class,
+                        AlterShareGroupOffsetsRequestData::groupId);
+            case DELETE_SHARE_GROUP_OFFSETS ->
+                Guard.single(
+                        DELETE,
+                        GROUP,
+                        DeleteShareGroupOffsetsRequestData.class,
+                        DeleteShareGroupOffsetsRequestData::groupId);
+            case READ_SHARE_GROUP_STATE, WRITE_SHARE_GROUP_STATE -> Guard.cluster(CLUSTER_ACTION);
             case DESCRIBE_GROUPS -> GroupGuards::describe;
             case LIST_GROUPS -> GroupGuards::list;
             case DELETE_GROUPS -> GroupGuards::delete;

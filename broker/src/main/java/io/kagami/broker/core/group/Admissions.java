@@ -48,6 +48,11 @@ final class Admissions {
         return !admittedBy(group.groupId()).containsAll(mirrorsOf(group));
     }
 
+    /** For a group that is about to subscribe to these topics. */
+    boolean mustWait(String groupId, Set<String> topics) {
+        return !admittedBy(groupId).containsAll(forwarded.mirrorsOf(groupId, topics));
+    }
+
     Set<String> admittedBy(String groupId) {
         return admitted.getOrDefault(groupId, Set.of());
     }

@@ -157,7 +157,7 @@ final class ConsumerGroupRecords {
         return out.uvarint(bytes.length).raw(bytes).toArray();
     }
 
-    private static void strings(ByteWriter out, Collection<String> values) {
+    static void strings(ByteWriter out, Collection<String> values) {
         out.uvarint(values.size() + 1);
         values.forEach(out::compactString);
     }
@@ -197,10 +197,10 @@ final class ConsumerGroupRecords {
                 });
     }
 
-    private static void version(ByteReader in) {
+    static void version(ByteReader in) {
         short version = in.int16();
         if (version != 0) {
-            throw new IllegalArgumentException("version " + version + " of a consumer group's record is not known");
+            throw new IllegalArgumentException("version " + version + " of a group's record is not known");
         }
     }
 
@@ -253,7 +253,7 @@ final class ConsumerGroupRecords {
         return new ClassicSide(sessionTimeoutMs, List.copyOf(protocols));
     }
 
-    private static NavigableSet<String> strings(ByteReader in) {
+    static NavigableSet<String> strings(ByteReader in) {
         int count = in.count(true, 1);
         NavigableSet<String> values = new TreeSet<>();
         for (int i = 0; i < count; i++) {

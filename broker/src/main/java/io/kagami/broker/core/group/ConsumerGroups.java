@@ -7,7 +7,6 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
 import io.kagami.broker.core.group.Deadlines.Kind;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.shard.Allowance;
-import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
@@ -188,7 +187,7 @@ final class ConsumerGroups {
             // A member whose address was repointed from a source rejoins after UNKNOWN_MEMBER_ID. Kafka's error is
             // fatal.
             throw new GroupRefusal(
-                    isSynced(groupId) ? Errors.UNKNOWN_MEMBER_ID : Errors.GROUP_ID_NOT_FOUND,
+                    rules.isSynced(groupId) ? Errors.UNKNOWN_MEMBER_ID : Errors.GROUP_ID_NOT_FOUND,
                     "There is no consumer group " + Printable.shorten(groupId) + ".");
         }
         if (other != null && other.phase() != GroupPhase.EMPTY) {
@@ -205,12 +204,6 @@ final class ConsumerGroups {
             draft.write(new Metadata(groupId, null));
         }
         return draft;
-    }
-
-    private boolean isSynced(String groupId) {
-        return rules.image().mirrors().values().stream()
-                .anyMatch(mirror ->
-                        MirrorConfig.read(mirror.configs()).syncs().groups().matches(groupId));
     }
 
     void mayJoin(ConsumerGroup group, String memberId, String instanceId) {

@@ -13,6 +13,7 @@ import java.util.Map;
  * @param assignmentInterval least time between two assignments of one group
  * @param membersMax members of one group
  * @param assignors those that members may ask for; the first is used where nobody asks
+ * @param settings those of the other kinds of groups
  */
 public record ConsumerLimits(
         Span session,
@@ -20,7 +21,8 @@ public record ConsumerLimits(
         Span assignmentInterval,
         int membersMax,
         List<Assignor> assignors,
-        MigrationPolicy migration) {
+        MigrationPolicy migration,
+        GroupSettings settings) {
     /** Names of a group's own settings. */
     public static final String SESSION = "consumer.session.timeout.ms";
 
@@ -65,6 +67,16 @@ public record ConsumerLimits(
         if (assignors.isEmpty()) {
             throw new IllegalArgumentException("group.consumer.assignors must name one at least");
         }
+    }
+
+    public ConsumerLimits(
+            Span session,
+            Span heartbeat,
+            Span assignmentInterval,
+            int membersMax,
+            List<Assignor> assignors,
+            MigrationPolicy migration) {
+        this(session, heartbeat, assignmentInterval, membersMax, assignors, migration, GroupSettings.DEFAULT);
     }
 
     int sessionMs(Map<String, String> own) {

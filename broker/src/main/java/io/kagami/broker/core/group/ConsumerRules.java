@@ -17,6 +17,7 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.TargetStamp;
 import io.kagami.broker.core.group.assign.Assignor;
 import io.kagami.broker.core.group.assign.Assignor.Subscriber;
 import io.kagami.log.core.Pause;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.core.RegexShape;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
@@ -45,7 +46,7 @@ final class ConsumerRules {
     private static final long REGEX_INTERVAL_MS = 2_000;
 
     /** A member learns of a change of its admission only through a heartbeat. */
-    private static final int FORWARDED_HEARTBEAT_MS = 1_000;
+    static final int FORWARDED_HEARTBEAT_MS = 1_000;
 
     private static final long HASH_START = 0xcbf29ce484222325L;
     private static final long HASH_PRIME = 0x100000001b3L;
@@ -74,6 +75,13 @@ final class ConsumerRules {
 
     ClusterImage image() {
         return image;
+    }
+
+    /** Whether a mirror would sync a group with this ID. */
+    boolean isSynced(String groupId) {
+        return image.mirrors().values().stream()
+                .anyMatch(mirror ->
+                        MirrorConfig.read(mirror.configs()).syncs().groups().matches(groupId));
     }
 
     /** What the group has set for itself. */

@@ -20,6 +20,8 @@ final class Deadlines {
         PENDING,
         /** A member of a consumer group was not heard of. */
         MEMBER,
+        /** A member of a share group was not heard of. */
+        SHARE_MEMBER,
         /** A member of a consumer group does not give up its partitions. */
         REVOKE,
         /** A member of a consumer group with the classic protocol does not come for its next assignment. */

@@ -8,6 +8,7 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Matches;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.Member.Protocol;
+import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
 import io.kagami.protocol.LongNames;
 import java.util.Collection;
 import java.util.List;
@@ -78,6 +79,12 @@ final class Footprint {
                 + text(profile.regex())
                 + names(profile.topics())
                 + (profile.classic() == null ? 0 : protocols(profile.classic().protocols()));
+    }
+
+    static long subscription(String memberId, Subscription value) {
+        return value == null
+                ? 0
+                : MEMBER + id(memberId) + text(value.clientId()) + text(value.rackId()) + names(value.topics());
     }
 
     static long holding(Holding holding) {

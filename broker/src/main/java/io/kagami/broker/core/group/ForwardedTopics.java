@@ -51,12 +51,15 @@ public record ForwardedTopics(Map<String, String> mirrors, Map<String, Predicate
     Set<String> mirrorsOf(Subscribers group) {
         return mirrors.isEmpty()
                 ? Set.of()
-                : (group.isOpaque()
-                                ? synced.keySet().stream()
-                                : group.topics().stream().map(mirrors::get))
-                        .filter(Objects::nonNull)
-                        .distinct()
-                        .filter(mirror -> synced.get(mirror).test(group.groupId()))
-                        .collect(Collectors.toSet());
+                : mirrorsOf(group.groupId(), group.isOpaque() ? mirrors.keySet() : group.topics());
+    }
+
+    Set<String> mirrorsOf(String groupId, Set<String> topics) {
+        return topics.stream()
+                .map(mirrors::get)
+                .filter(Objects::nonNull)
+                .distinct()
+                .filter(mirror -> synced.get(mirror).test(groupId))
+                .collect(Collectors.toSet());
     }
 }

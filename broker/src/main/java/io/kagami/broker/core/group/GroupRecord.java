@@ -3,7 +3,8 @@ package io.kagami.broker.core.group;
 import java.util.List;
 
 /** What the log of a shard holds. A null value is a tombstone. */
-public sealed interface GroupRecord permits GroupRecord.Offset, GroupRecord.Metadata, ConsumerGroupRecord {
+public sealed interface GroupRecord
+        permits GroupRecord.Offset, GroupRecord.Metadata, ConsumerGroupRecord, ShareGroupRecord {
     String groupId();
 
     /** A committed offset. */

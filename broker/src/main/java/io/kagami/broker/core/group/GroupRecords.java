@@ -26,7 +26,7 @@ import java.util.Optional;
  * </pre>
  *
  * Written: version 3, and version 1 for an offset with an explicit expiry (its epoch is lost, as in Kafka). Read: all. Those of
- * consumer groups are in {@link ConsumerGroupRecords}; other key versions belong to newer kinds of groups and are passed over.
+ * consumer groups are in {@link ConsumerGroupRecords}, those of share groups in {@link ShareGroupRecords}; other key versions belong to newer kinds of groups and are passed over.
  */
 public final class GroupRecords {
     private static final short OFFSET_KEY = 1;
@@ -47,6 +47,9 @@ public final class GroupRecords {
         if (record instanceof ConsumerGroupRecord modern) {
             return ConsumerGroupRecords.key(modern);
         }
+        if (record instanceof ShareGroupRecord share) {
+            return ShareGroupRecords.key(share);
+        }
         return new ByteWriter().int16(GROUP_KEY).string(record.groupId()).toArray();
     }
 
@@ -63,6 +66,9 @@ public final class GroupRecords {
         }
         if (record instanceof Metadata metadata) {
             return metadata.value() == null ? null : generation(metadata.value());
+        }
+        if (record instanceof ShareGroupRecord share) {
+            return ShareGroupRecords.value(share);
         }
         return ConsumerGroupRecords.value((ConsumerGroupRecord) record);
     }
@@ -87,7 +93,9 @@ public final class GroupRecords {
             return Optional.of(
                     new Metadata(in.string(false), value == null ? null : generation(new ByteReader(value))));
         }
-        return ConsumerGroupRecords.decode(version, in, value == null ? null : new ByteReader(value));
+        ByteReader content = value == null ? null : new ByteReader(value);
+        return ConsumerGroupRecords.decode(version, in, content)
+                .or(() -> ShareGroupRecords.decode(version, in, content));
     }
 
     private static byte[] commit(Commit commit) {

@@ -8,6 +8,7 @@ import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
 import io.kagami.broker.core.shard.ShardSize;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
+import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -37,6 +38,8 @@ import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
 import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequestGroup;
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -45,7 +48,7 @@ import org.apache.kafka.common.protocol.Errors;
  * All groups of one partition of {@code __consumer_offsets}. Not thread-safe: one owner, one event at a time, and an event's outcome is
  * done (see {@link Outcome}) before the next one. The {@code on...} methods decide; {@link #replay} alone changes what the log holds,
  * at a load and at run time alike. Every token is answered exactly once. Groups of the classic protocol are in {@link ClassicRules},
- * those of the consumer protocol in {@link ConsumerGroups}; both kinds have their committed offsets here.
+ * those of the consumer protocol in {@link ConsumerGroups}; share groups in {@link ShareGroups}; all kinds have their committed offsets here.
  */
 public final class GroupShard implements Shard<Outcome> {
     private final Map<String, ClassicGroup> groups = new HashMap<>();
@@ -58,6 +61,8 @@ public final class GroupShard implements Shard<Outcome> {
     private final ClassicMembers members;
     private final OpenCommits open = new OpenCommits();
     private final OffsetRules offsets;
+    private final ShareGroups shares;
+    private final ShareOffsets shareOffsets;
     private boolean live;
     /** The {@link Footprint} of all groups. */
     private long groupBytes;
@@ -72,12 +77,15 @@ public final class GroupShard implements Shard<Outcome> {
         this.consumers = new ConsumerGroups(
                 limits.groupsMax(), groups, allowance, deadlines, rules, new Migration(rules, limits));
         this.members = new ClassicMembers(consumers, rules, deadlines);
-        this.offsets = new OffsetRules(limits, groups, allowance, consumers, open, rebalance);
+        this.shares = new ShareGroups(limits.groupsMax(), allowance, deadlines, admissions, rules, this::isOfConsumers);
+        this.shareOffsets = new ShareOffsets(shares, groups, allowance, admissions);
+        this.offsets = new OffsetRules(limits, groups, allowance, consumers, shares, open, rebalance);
     }
 
     @Override
     public ShardSize footprint() {
-        int ids = Math.max(groups.size(), consumers.count());
+        int ids =
+                Math.max(groups.size(), Math.max(consumers.count(), shares.ids().size()));
         return new ShardSize(bytes(), ids * Footprint.TYPICAL_MEMBER, ids, consumers.countMax());
     }
 
@@ -101,7 +109,10 @@ public final class GroupShard implements Shard<Outcome> {
     private long bytesOf(String groupId) {
         ClassicGroup group = groups.get(groupId);
         ConsumerGroup modern = consumers.get(groupId);
-        return (group == null ? 0 : group.bytes()) + (modern == null ? 0 : modern.bytes());
+        ShareGroup share = shares.get(groupId);
+        return (group == null ? 0 : group.bytes())
+                + (modern == null ? 0 : modern.bytes())
+                + (share == null ? 0 : share.bytes());
     }
 
     /** Runs an event that may change one group in memory, and keeps the sum current. */
@@ -111,6 +122,11 @@ public final class GroupShard implements Shard<Outcome> {
         groupBytes += bytesOf(groupId) - before;
         endAdmissions(groupId);
         return outcome;
+    }
+
+    /** Requires that no share group has the ID, because that has a classic group for its offsets. */
+    private boolean isOfConsumers(String groupId) {
+        return groups.containsKey(groupId) || consumers.get(groupId) != null;
     }
 
     /** The cluster's topics have changed: consumer groups notice with the next heartbeat of a member. */
@@ -163,7 +179,8 @@ public final class GroupShard implements Shard<Outcome> {
     /** Null without members. */
     private Subscribers subscribers(String groupId) {
         ConsumerGroup modern = consumers.get(groupId);
-        return membersOf(groupId) == 0 ? null : modern != null ? modern : groups.get(groupId);
+        ShareGroup share = shares.get(groupId);
+        return membersOf(groupId) == 0 ? null : share != null ? share : modern != null ? modern : groups.get(groupId);
     }
 
     private List<Subscribers> allSubscribers() {
@@ -210,7 +227,11 @@ public final class GroupShard implements Shard<Outcome> {
         long before = bytesOf(record.groupId());
         offsetBytes -= offsetBytesOf(record.groupId());
         if (record instanceof ConsumerGroupRecord modern) {
-            replay(modern);
+            consumers.replay(modern);
+            forgetUnusedHolder(record.groupId());
+        } else if (record instanceof ShareGroupRecord share) {
+            shares.replay(share);
+            forgetUnusedHolder(record.groupId());
         } else {
             replay((Metadata) record);
         }
@@ -218,11 +239,10 @@ public final class GroupShard implements Shard<Outcome> {
         offsetBytes += offsetBytesOf(record.groupId());
     }
 
-    private void replay(ConsumerGroupRecord record) {
-        consumers.replay(record);
-        ClassicGroup holder = groups.get(record.groupId());
-        if (holder != null && holder.isUnused() && consumers.get(record.groupId()) == null) {
-            groups.remove(record.groupId());
+    private void forgetUnusedHolder(String groupId) {
+        ClassicGroup holder = groups.get(groupId);
+        if (holder != null && holder.isUnused() && consumers.get(groupId) == null && shares.get(groupId) == null) {
+            groups.remove(groupId);
         }
     }
 
@@ -309,6 +329,7 @@ public final class GroupShard implements Shard<Outcome> {
             }
         }
         consumers.onLoaded(nowMs);
+        shares.onLoaded(nowMs);
     }
 
     @Override
@@ -334,6 +355,8 @@ public final class GroupShard implements Shard<Outcome> {
         ClassicGroup group = groups.get(due.groupId());
         if (ConsumerGroups.MEMBER_TIMERS.contains(due.kind())) {
             consumers.onTimer(due, out);
+        } else if (due.kind() == Deadlines.Kind.SHARE_MEMBER) {
+            shares.onTimer(due, out);
         } else if (group != null) {
             switch (due.kind()) {
                 case JOIN -> rebalance.onJoinTimer(group, out);
@@ -342,7 +365,7 @@ public final class GroupShard implements Shard<Outcome> {
                 case PENDING -> rebalance.onPendingTimer(group, due.memberId(), out);
                 case ADMISSION -> rebalance.onAdmissionTimer(group, out);
                 case REBALANCE -> rebalance.onProtocolChange(group, out);
-                case MEMBER, REVOKE, CLASSIC_JOIN, CLASSIC_SYNC -> throw new AssertionError(due);
+                case MEMBER, REVOKE, CLASSIC_JOIN, CLASSIC_SYNC, SHARE_MEMBER -> throw new AssertionError(due);
             }
             forgetIfVoid(group);
         }
@@ -355,6 +378,15 @@ public final class GroupShard implements Shard<Outcome> {
     }
 
     private Outcome join(long token, Join join, long nowMs) {
+        if (shares.get(join.request().groupId()) != null) {
+            return new Outcome.Builder(join.request().groupId(), nowMs)
+                    .reply(
+                            token,
+                            new JoinGroupResponseData()
+                                    .setMemberId(join.request().memberId())
+                                    .setErrorCode(Errors.INCONSISTENT_GROUP_PROTOCOL.code()))
+                    .build();
+        }
         ConsumerGroup modern = consumers.get(join.request().groupId());
         if (modern == null) {
             return classic.join(token, join, nowMs);
@@ -397,7 +429,32 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Replies with {@link ConsumerGroupHeartbeatResponseData}. */
     public Outcome onConsumerHeartbeat(long token, Heartbeat beat, long nowMs) {
-        return consumers.heartbeat(token, beat, nowMs);
+        String groupId = beat.request().groupId();
+        return shares.get(groupId) == null
+                ? consumers.heartbeat(token, beat, nowMs)
+                : new Outcome.Builder(groupId, nowMs)
+                        .reply(
+                                token,
+                                new ConsumerGroupHeartbeatResponseData()
+                                        .setErrorCode(Errors.GROUP_ID_NOT_FOUND.code())
+                                        .setErrorMessage(
+                                                "Group " + Printable.shorten(groupId) + " is not a consumer group."))
+                        .build();
+    }
+
+    /** Replies with a ShareGroupHeartbeatResponseData. The request must be well-formed. */
+    public Outcome onShareHeartbeat(
+            long token, ShareGroupHeartbeatRequestData request, String clientId, String clientHost, long nowMs) {
+        return shares.heartbeat(token, request, clientId, clientHost, nowMs);
+    }
+
+    /** With an error if there is no such share group. */
+    public ShareGroupDescribeResponseData.DescribedGroup describeShareGroup(String groupId) {
+        return shares.describe(groupId);
+    }
+
+    public ShareOffsets shareOffsets() {
+        return shareOffsets;
     }
 
     /**
@@ -441,6 +498,15 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Replies with an OffsetDeleteResponseData. */
     public Outcome onDeleteOffsets(long token, OffsetDeleteRequestData request, long nowMs) {
+        return shares.get(request.groupId()) == null
+                ? onMirrorDelete(token, request, nowMs)
+                : new Outcome.Builder(request.groupId(), nowMs)
+                        .reply(token, new OffsetDeleteResponseData().setErrorCode(Errors.GROUP_ID_NOT_FOUND.code()))
+                        .build();
+    }
+
+    /** As {@link #onDeleteOffsets}, for a group of any type. */
+    public Outcome onMirrorDelete(long token, OffsetDeleteRequestData request, long nowMs) {
         return offsets.delete(token, request, nowMs);
     }
 
@@ -464,22 +530,30 @@ public final class GroupShard implements Shard<Outcome> {
         return offsets.topicsDeleted(topics, nowMs);
     }
 
-    /** Drops the offsets of one group that have outlived offsets.retention.minutes, except those whose retention starts later. */
+    /** Drops the offsets of one group that have outlived offsets.retention.minutes, except those whose retention starts later, and those of a share group. */
     public Outcome onExpiry(String groupId, OffsetRetention retention, long nowMs) {
-        return offsets.expire(groupId, retention, nowMs);
+        return shares.get(groupId) == null
+                ? offsets.expire(groupId, retention, nowMs)
+                : new Outcome.Builder(groupId, nowMs).build();
     }
 
-    /** As {@link #onExpiry}, with an empty {@link OffsetDeleteResponseData} as the reply. */
+    /** As {@link #onExpiry}, also for a share group without members, and with an empty {@link OffsetDeleteResponseData} as the reply. */
     public Outcome onMirrorExpiry(long token, String groupId, OffsetRetention retention, long nowMs) {
-        return onExpiry(groupId, retention, nowMs)
+        return offsets.expire(groupId, retention, nowMs)
                 .and(new Outcome.Builder(groupId, nowMs)
                         .reply(token, new OffsetDeleteResponseData())
                         .build());
     }
 
+    /** Whether a group of any type has this ID. */
+    public boolean has(String groupId) {
+        return shares.get(groupId) != null || isOfConsumers(groupId);
+    }
+
     public Collection<String> groupIds() {
         Set<String> all = new HashSet<>(groups.keySet());
         consumers.all().forEach(group -> all.add(group.groupId()));
+        all.addAll(shares.ids());
         return List.copyOf(all);
     }
 
@@ -487,6 +561,15 @@ public final class GroupShard implements Shard<Outcome> {
     public List<ListedGroup> list() {
         List<ListedGroup> list = new ArrayList<>();
         for (String groupId : new TreeSet<>(groupIds())) {
+            ShareGroup share = shares.get(groupId);
+            if (share != null) {
+                list.add(new ListedGroup()
+                        .setGroupId(groupId)
+                        .setProtocolType("share")
+                        .setGroupState(share.state())
+                        .setGroupType("share"));
+                continue;
+            }
             ConsumerGroup modern = consumers.get(groupId);
             ClassicGroup group = groups.get(groupId);
             list.add(new ListedGroup()
@@ -501,6 +584,9 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Members of a group of any kind. */
     public int membersOf(String groupId) {
+        if (shares.get(groupId) != null) {
+            return shares.get(groupId).members().size();
+        }
         ConsumerGroup modern = consumers.get(groupId);
         ClassicGroup group = groups.get(groupId);
         return modern != null
@@ -516,7 +602,7 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Null when there is no such group of the classic protocol. */
     public DescribedGroup describe(String groupId) {
-        ClassicGroup group = consumers.get(groupId) == null ? groups.get(groupId) : null;
+        ClassicGroup group = consumers.get(groupId) == null && shares.get(groupId) == null ? groups.get(groupId) : null;
         if (group == null) {
             return null;
         }
@@ -552,6 +638,7 @@ public final class GroupShard implements Shard<Outcome> {
             out.reply(reply.token(), Refusals.instead(reply.body(), why));
         }
         consumers.onRefused(failed.groupId(), nowMs);
+        shares.watchMembers(failed.groupId(), nowMs);
         ClassicGroup group = groups.get(failed.groupId());
         if (group != null) {
             rebalance.onRefused(group, out);

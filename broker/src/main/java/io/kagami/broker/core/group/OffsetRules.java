@@ -4,6 +4,7 @@ import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.shard.Allowance;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -41,6 +42,7 @@ final class OffsetRules {
     private final Map<String, ClassicGroup> groups;
     private final Allowance allowance;
     private final ConsumerGroups consumers;
+    private final ShareGroups shares;
     private final OpenCommits open;
     private final Rebalance rebalance;
 
@@ -49,8 +51,10 @@ final class OffsetRules {
             Map<String, ClassicGroup> groups,
             Allowance allowance,
             ConsumerGroups consumers,
+            ShareGroups shares,
             OpenCommits open,
             Rebalance rebalance) {
+        this.shares = shares;
         this.consumers = consumers;
         this.limits = limits;
         this.open = open;
@@ -63,9 +67,11 @@ final class OffsetRules {
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs).inTransactionOf(producer);
         ClassicGroup group = groups.get(request.groupId());
         ConsumerGroup modern = consumers.get(request.groupId());
-        Errors error = modern == null
-                ? mayCommit(group, request, version, producer != null)
-                : consumers.commits().mayCommit(modern, request, version, producer != null);
+        Errors error = shares.get(request.groupId()) != null
+                ? (version >= GROUP_ID_NOT_FOUND_FROM ? Errors.GROUP_ID_NOT_FOUND : Errors.ILLEGAL_GENERATION)
+                : modern == null
+                        ? mayCommit(group, request, version, producer != null)
+                        : consumers.commits().mayCommit(modern, request, version, producer != null);
         if (error == Errors.NONE && group != null && group.member(request.memberId()) != null) {
             rebalance.heard(group, group.member(request.memberId()), nowMs);
         }
@@ -77,7 +83,19 @@ final class OffsetRules {
         boolean fits =
                 groups.containsKey(request.groupId()) || groups.size() < Allowance.syncedShare(limits.groupsMax());
         Errors error = fits ? Errors.NONE : Errors.POLICY_VIOLATION;
-        return store(token, request, error, null, true, new Outcome.Builder(request.groupId(), nowMs));
+        Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs);
+        boolean ofShareGroup = request.topics().stream()
+                .flatMap(topic -> topic.partitions().stream())
+                .anyMatch(row -> ShareState.isIn(row.committedMetadata()));
+        if (error == Errors.NONE && ofShareGroup && shares.get(request.groupId()) == null) {
+            try {
+                out.append(new ShareGroupRecord.Epoch(
+                        shares.orNew(request.groupId()).groupId(), ShareGroups.FIRST));
+            } catch (GroupRefusal refusal) {
+                error = refusal.error() == Errors.COORDINATOR_NOT_AVAILABLE ? Errors.POLICY_VIOLATION : refusal.error();
+            }
+        }
+        return store(token, request, error, null, true, out);
     }
 
     /** Members whose subscriptions are not known count as subscribing to every topic. */
@@ -85,7 +103,9 @@ final class OffsetRules {
         ConsumerGroup modern = consumers.get(groupId);
         ClassicGroup group = groups.get(groupId);
         Set<String> all = Set.of();
-        if (modern != null) {
+        if (shares.get(groupId) != null) {
+            all = shares.get(groupId).topics();
+        } else if (modern != null) {
             all = modern.topics();
         } else if (group != null && !group.members().isEmpty()) {
             all = ClassicGroup.CONSUMER_TYPE.equals(group.protocolType()) ? group.subscribedTopics() : null;
@@ -127,7 +147,9 @@ final class OffsetRules {
             reply.topics().add(answered);
             long topicBytes = known.all().containsKey(topic.name()) ? 0 : Footprint.topic(topic.name());
             for (OffsetCommitRequestPartition partition : topic.partitions()) {
-                Errors own = refusal != Errors.NONE ? refusal : mayStore(partition);
+                Errors own = refusal != Errors.NONE || (synced && ShareState.isIn(partition.committedMetadata()))
+                        ? refusal
+                        : mayStore(partition);
                 if (own == Errors.NONE) {
                     Offset record = record(groupId, request, topic, partition, out.nowMs);
                     Commit before = known.get(topic.name(), partition.partitionIndex());
@@ -211,11 +233,14 @@ final class OffsetRules {
 
     OffsetFetchResponseGroup fetch(OffsetFetchRequestGroup request, boolean stable) {
         ConsumerGroup modern = consumers.get(request.groupId());
+        if (shares.get(request.groupId()) != null) {
+            return fetch(request, null);
+        }
         Errors error = modern == null ? Errors.NONE : MemberCommits.mayFetch(modern, request);
         if (error != Errors.NONE) {
             return new OffsetFetchResponseGroup().setGroupId(request.groupId()).setErrorCode(error.code());
         }
-        OffsetFetchResponseGroup reply = fetch(request);
+        OffsetFetchResponseGroup reply = fetch(request, groups.get(request.groupId()));
         if (stable) {
             reply.topics().forEach(topic -> topic.partitions().stream()
                     .filter(row -> open.has(request.groupId(), topic.name(), row.partitionIndex()))
@@ -227,9 +252,9 @@ final class OffsetRules {
         return reply;
     }
 
-    private OffsetFetchResponseGroup fetch(OffsetFetchRequestGroup request) {
+    /** @param group null if it has no offsets */
+    private static OffsetFetchResponseGroup fetch(OffsetFetchRequestGroup request, ClassicGroup group) {
         OffsetFetchResponseGroup reply = new OffsetFetchResponseGroup().setGroupId(request.groupId());
-        ClassicGroup group = groups.get(request.groupId());
         if (request.topics() == null) {
             if (group != null) {
                 group.offsets().all().forEach((topic, partitions) -> {
@@ -279,16 +304,19 @@ final class OffsetRules {
         Outcome.Builder out = new Outcome.Builder("", nowMs);
         Map<String, Long> moved = new TreeMap<>();
         committedFor(asked.topic(), asked.partition()).forEach((groupId, commit) -> {
-            if (commit.offset() > asked.toOffset() && moved.size() < max) {
+            ShareState share = ShareState.parse(commit.offset(), commit.metadata());
+            if (share.endOffset() > asked.toOffset() && moved.size() < max) {
                 moved.put(groupId, commit.offset());
                 out.append(new Offset(
                         groupId,
                         asked.topic(),
                         asked.partition(),
                         new Commit(
-                                asked.toOffset(),
+                                Math.min(commit.offset(), asked.toOffset()),
                                 asked.leaderEpoch(),
-                                commit.metadata(),
+                                ShareState.isIn(commit.metadata())
+                                        ? share.below(asked.toOffset()).metadata()
+                                        : commit.metadata(),
                                 nowMs,
                                 commit.expireTimestampMs())));
             }
@@ -353,9 +381,11 @@ final class OffsetRules {
         Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
         ClassicGroup group = groups.get(groupId);
         ConsumerGroup modern = consumers.get(groupId);
-        boolean empty =
-                modern != null ? modern.members().isEmpty() : group != null && group.phase() == GroupPhase.EMPTY;
-        Errors error = group == null && modern == null
+        ShareGroup share = shares.get(groupId);
+        boolean empty = share != null
+                ? share.members().isEmpty()
+                : modern != null ? modern.members().isEmpty() : group != null && group.phase() == GroupPhase.EMPTY;
+        Errors error = group == null && modern == null && share == null
                 ? Errors.GROUP_ID_NOT_FOUND
                 : empty ? Errors.NONE : Errors.NON_EMPTY_GROUP;
         if (error == Errors.NONE) {
@@ -378,8 +408,12 @@ final class OffsetRules {
         if (modern != null) {
             consumers.end(modern, out);
         } else {
-            out.append(new Metadata(groupId, null));
+            out.append(tombstone(groupId));
         }
+    }
+
+    private GroupRecord tombstone(String groupId) {
+        return shares.get(groupId) == null ? new Metadata(groupId, null) : new ShareGroupRecord.Epoch(groupId, null);
     }
 
     Outcome topicsDeleted(Set<String> topics, long nowMs) {
@@ -397,6 +431,9 @@ final class OffsetRules {
         Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
         ClassicGroup group = groups.get(groupId);
         ConsumerGroup modern = consumers.get(groupId);
+        if (shares.get(groupId) != null && !shares.get(groupId).members().isEmpty()) {
+            return out.build();
+        }
         if (group == null) {
             if (modern != null && modern.members().isEmpty() && !open.of(groupId)) {
                 consumers.end(modern, out);
@@ -414,7 +451,7 @@ final class OffsetRules {
         boolean unused =
                 group.phase() == GroupPhase.EMPTY && kept == 0 && group.pendingCount() == 0 && !open.of(groupId);
         if (unused && modern == null) {
-            out.append(new Metadata(groupId, null));
+            out.append(tombstone(groupId));
         } else if (unused && modern.members().isEmpty()) {
             consumers.end(modern, out);
         }

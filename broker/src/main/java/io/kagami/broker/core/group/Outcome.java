@@ -73,6 +73,10 @@ public record Outcome(
             return this;
         }
 
+        boolean hasRecords() {
+            return !records.isEmpty();
+        }
+
         Builder reply(long token, Object body) {
             replies.add(new Reply(token, body));
             return this;

@@ -8,6 +8,7 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.OffsetDeleteResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -25,6 +26,15 @@ final class Refusals {
         if (reply instanceof ConsumerGroupHeartbeatResponseData beat) {
             return new ConsumerGroupHeartbeatResponseData()
                     .setErrorCode(beat.errorCode() != 0 ? beat.errorCode() : error.code());
+        }
+        if (reply instanceof ShareGroupHeartbeatResponseData) {
+            return new ShareGroupHeartbeatResponseData().setErrorCode(error.code());
+        }
+        if (reply instanceof ShareOffsets.Exchanged) {
+            return new ShareOffsets.Exchanged(Map.of());
+        }
+        if (reply instanceof ShareOffsets.Result) {
+            return ShareOffsets.Result.failed(error, error.message());
         }
         if (reply instanceof SyncGroupResponseData sync) {
             return sync.errorCode() != 0 ? sync : new SyncGroupResponseData().setErrorCode(error.code());

@@ -2,7 +2,7 @@ package io.kagami.broker.core.group;
 
 import java.util.Set;
 
-/** A group of either protocol, as {@link Admissions} sees it. */
+/** A group of any type, as {@link Admissions} sees it. */
 interface Subscribers {
     String groupId();
 

@@ -8,6 +8,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.mirror.shard.ShardBatcher;
 import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
@@ -212,7 +213,11 @@ public final class ClusterGroups implements LocalGroups {
         At at = new At(topic, partition);
         return committed(topic, partition)
                 .thenCompose(groups -> Tasks.all(groups.entrySet().stream()
-                        .filter(group -> group.getValue().offset() > toOffset)
+                        .filter(group -> ShareState.parse(
+                                                group.getValue().offset(),
+                                                group.getValue().metadata())
+                                        .endOffset()
+                                > toOffset)
                         .map(group -> OffsetsTopic.partitionOf(group.getKey(), shards()))
                         .distinct()
                         .map(shard -> router.call(

@@ -4,7 +4,9 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.GroupConfigs;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
+import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.StoredGroupConfigs;
+import io.kagami.broker.core.group.GroupKey;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroupConfigs;
 import java.util.Map;
@@ -18,20 +20,22 @@ import org.apache.kafka.common.protocol.Errors;
 /** Gives the mirror engine access to the group configs in the metadata log. */
 public record GroupConfigsPort(Cluster cluster, GroupConfigs configs) implements LocalGroupConfigs {
     @Override
-    public Map<String, Integer> defaults() {
+    public Map<String, String> defaults() {
         return configs.defaults();
     }
 
     @Override
     public Stored get(String group) {
         StoredGroupConfigs stored = StoredGroupConfigs.of(cluster.image(), group);
-        return new Stored(stored.mirror(), numbers(stored.synced()), numbers(configs.overrides(stored)));
+        return new Stored(stored.mirror(), stored.synced(), normalized(configs.overrides(stored)));
     }
 
-    private static Map<String, Integer> numbers(Map<String, String> values) {
-        Map<String, Integer> numbers = new TreeMap<>();
-        values.forEach((key, value) -> numbers.put(key, Integer.valueOf(value.trim())));
-        return numbers;
+    /** As a source prints them. */
+    private static Map<String, String> normalized(Map<String, String> values) {
+        Map<String, String> printed = new TreeMap<>();
+        values.forEach((name, value) -> GroupKey.find(name)
+                .ifPresent(key -> printed.put(name, key.parse(value).toString())));
+        return printed;
     }
 
     @Override
@@ -44,17 +48,19 @@ public record GroupConfigsPort(Cluster cluster, GroupConfigs configs) implements
     }
 
     @Override
-    public CompletionStage<?> store(String mirror, String group, Map<String, Integer> synced) {
+    public CompletionStage<?> store(String mirror, String group, Map<String, String> synced) {
         if (!cluster.image().brokers().hasFormat8()) {
             return CompletableFuture.failedFuture(
                     new Refused(Errors.UNSUPPORTED_VERSION.code(), "not all nodes are upgraded yet"));
         }
-        Map<String, String> values = new TreeMap<>();
-        synced.forEach((key, value) -> values.put(key, value.toString()));
+
         StoredGroupConfigs stored = StoredGroupConfigs.of(cluster.image(), group);
-        var refusal = configs.problem(configs.overrides(new StoredGroupConfigs(stored.own(), values, mirror)));
+        Refusal refusal = GroupConfigs.malformed(synced);
+        if (refusal == null) {
+            refusal = configs.problem(configs.overrides(new StoredGroupConfigs(stored.own(), synced, mirror)));
+        }
         return refusal == null
-                ? cluster.propose(new GroupConfigChanged(group, stored.changesOfSync(mirror, values)))
+                ? cluster.propose(new GroupConfigChanged(group, stored.changesOfSync(mirror, synced)))
                 : CompletableFuture.failedFuture(new Refused(Errors.INVALID_CONFIG.code(), refusal.message()));
     }
 }

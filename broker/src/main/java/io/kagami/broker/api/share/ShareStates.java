@@ -1,0 +1,49 @@
+package io.kagami.broker.api.share;
+
+import io.kagami.broker.api.CoordinatorResponses;
+import io.kagami.broker.api.groups.GroupHandler;
+import io.kagami.broker.coordinator.GroupCoordinator;
+import io.kagami.broker.coordinator.ShardHost;
+import io.kagami.broker.core.group.ShareOffsets.Result;
+import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Committed;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Reads and changes the stored state of the share groups that this broker coordinates. Each failure is a {@link Result} with an error. */
+record ShareStates(GroupCoordinator coordinator) {
+    CompletableFuture<Result> read(String groupId) {
+        return at(
+                groupId,
+                host -> host.read(
+                        Result.class,
+                        shard -> new Result(
+                                Errors.NONE, null, shard.shareOffsets().all(groupId))));
+    }
+
+    CompletableFuture<Result> change(String groupId, ShardHost.Event event) {
+        return at(groupId, host -> host.change(Result.class, event));
+    }
+
+    private CompletableFuture<Result> at(String groupId, Function<ShardHost, CompletionStage<Result>> step) {
+        return groupId.isEmpty()
+                ? CompletableFuture.completedFuture(failed(Errors.INVALID_GROUP_ID))
+                : GroupHandler.atShard(coordinator, groupId, step)
+                        .exceptionally(failure -> failed(CoordinatorResponses.errorOf(failure)))
+                        .toCompletableFuture();
+    }
+
+    private static Result failed(Errors error) {
+        return Result.failed(error, error.message());
+    }
+
+    /** Null if the group has no offset there. */
+    static ShareState of(Map<At, Committed> offsets, At at) {
+        Committed committed = offsets.get(at);
+        return committed == null ? null : ShareState.parse(committed.offset(), committed.metadata());
+    }
+}

@@ -1,0 +1,185 @@
+package io.kagami.broker.api.share;
+
+import io.kagami.broker.api.fetch.FetchReader;
+import io.kagami.broker.core.share.Acquisition;
+import io.kagami.broker.net.Session;
+import io.kagami.broker.share.ShareLeader;
+import io.kagami.broker.share.ShareReader;
+import io.kagami.log.StaleViewException;
+import io.kagami.log.StorageFault;
+import io.kagami.protocol.codec.SliceRecords;
+import io.kagami.protocol.records.MalformedRecords;
+import io.netty.util.Timeout;
+import io.netty.util.Timer;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
+import org.apache.kafka.common.TopicIdPartition;
+import org.apache.kafka.common.message.ShareFetchRequestData;
+import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.Errors;
+
+/** One ShareFetch from its first look at the partitions until it has records, an error or no time left. Runs on the connection's thread. */
+final class WaitingShareFetch {
+    /** A look also has the stored state checked, and notices a closed session. */
+    private static final long LOOK_MS = 1_000;
+
+    private static final byte RECORD_LIMIT = 1;
+
+    /** @param bytesMax of one response, whatever the client allows */
+    record Context(ShareLeader leader, Timer timer, int bytesMax, int inflatedBytesMax, BooleanSupplier stopping) {}
+
+    private interface Read {
+        void run() throws IOException;
+    }
+
+    private final Context context;
+    private final ShareFetchRequestData request;
+    private final ShareSession session;
+    private final Session connection;
+    private final int bytesMax;
+    private final long deadlineMs;
+    private final Map<TopicIdPartition, PartitionData> found = new LinkedHashMap<>();
+    private final CompletableFuture<Map<TopicIdPartition, PartitionData>> result = new CompletableFuture<>();
+    private int bytes;
+    private int records;
+
+    WaitingShareFetch(Context context, ShareFetchRequestData request, ShareSession session, Session connection) {
+        this.context = context;
+        this.request = request;
+        this.session = session;
+        this.connection = connection;
+        this.bytesMax = Math.max(0, Math.min(request.maxBytes(), context.bytesMax()));
+        this.deadlineMs = context.leader().nowMs() + Math.max(0, request.maxWaitMs());
+    }
+
+    /** The result has the partitions with records or an error. Call it once, from any thread. */
+    CompletableFuture<Map<TopicIdPartition, PartitionData>> start() {
+        onConnection(this::look);
+        return result;
+    }
+
+    private void onConnection(Runnable step) {
+        try {
+            connection.executor().execute(() -> {
+                try {
+                    step.run();
+                } catch (RuntimeException | Error e) {
+                    found.values().forEach(data -> ((SliceRecords) data.records()).release());
+                    result.completeExceptionally(e);
+                }
+            });
+        } catch (RejectedExecutionException stopped) {
+            result.completeExceptionally(stopped);
+        }
+    }
+
+    private void look() {
+        if (session.isClosed() || connection.closed() || context.stopping().getAsBoolean()) {
+            result.complete(found);
+            return;
+        }
+        Map<TopicIdPartition, ShareReader> readers = readers();
+        long leftMs = deadlineMs - context.leader().nowMs();
+        if (leftMs <= 0 || !found.isEmpty() || hasMinBytes(readers)) {
+            readers.forEach((key, reader) -> read(key, reader, () -> acquire(key, reader)));
+        }
+        if (leftMs <= 0 || !found.isEmpty() || readers.isEmpty() || request.maxRecords() <= 0) {
+            result.complete(found);
+        } else {
+            await(readers.values(), Math.min(leftMs, LOOK_MS));
+        }
+    }
+
+    private Map<TopicIdPartition, ShareReader> readers() {
+        ShareLookup lookup = new ShareLookup(context.leader().partitions(), connection);
+        Map<TopicIdPartition, ShareReader> readers = new LinkedHashMap<>();
+        for (TopicIdPartition key : session.partitions()) {
+            ShareLookup.Found each = lookup.find(key);
+            if (each.partition() == null) {
+                found.put(
+                        key,
+                        empty(key)
+                                .setErrorCode(each.error().code())
+                                .setErrorMessage(each.error().message()));
+            } else {
+                ShareReader reader =
+                        new ShareReader(context.leader(), session.group(), each.partition(), session.isFirstUse(key));
+                read(key, reader, () -> reader.ensureStart(context.inflatedBytesMax()));
+                readers.put(key, reader);
+            }
+        }
+        return readers;
+    }
+
+    private boolean hasMinBytes(Map<TopicIdPartition, ShareReader> readers) {
+        int wanted = Math.min(request.minBytes(), bytesMax);
+        if (wanted <= 1) {
+            return true;
+        }
+        LongAdder available = new LongAdder();
+        readers.forEach((key, reader) -> read(key, reader, () -> available.add(reader.available(wanted))));
+        return available.sum() >= wanted;
+    }
+
+    private void acquire(TopicIdPartition key, ShareReader reader) throws IOException {
+        if (records >= request.maxRecords() || (bytes > 0 && bytes >= bytesMax)) {
+            return;
+        }
+        Acquisition locks = new Acquisition(
+                session.key().memberId(),
+                context.leader().nowMs() + session.group().rules().lockMs(),
+                request.maxRecords() - records,
+                request.shareAcquireMode() == RECORD_LIMIT);
+        SliceRecords slice = reader.acquire(locks, bytesMax - bytes, bytes == 0);
+        if (slice != null) {
+            found.put(key, empty(key).setRecords(slice).setAcquiredRecords(locks.ranges()));
+            bytes += slice.sizeInBytes();
+            records += locks.count();
+        }
+    }
+
+    private void read(TopicIdPartition key, ShareReader reader, Read step) {
+        try {
+            if (!found.containsKey(key)) {
+                step.run();
+            }
+        } catch (IOException | StorageFault | StaleViewException | MalformedRecords e) {
+            reader.logFailure(e);
+            found.put(
+                    key,
+                    empty(key)
+                            .setErrorCode(Errors.KAFKA_STORAGE_ERROR.code())
+                            .setErrorMessage(Errors.KAFKA_STORAGE_ERROR.message()));
+        }
+    }
+
+    static PartitionData empty(TopicIdPartition key) {
+        return new PartitionData().setPartitionIndex(key.partition()).setRecords(FetchReader.empty());
+    }
+
+    private void await(Collection<ShareReader> readers, long ms) {
+        AtomicBoolean woken = new AtomicBoolean();
+        List<Runnable> cancels = new ArrayList<>();
+        Runnable wake = () -> {
+            if (woken.compareAndSet(false, true)) {
+                onConnection(() -> {
+                    cancels.forEach(Runnable::run);
+                    look();
+                });
+            }
+        };
+        Timeout timeout = context.timer().newTimeout(due -> wake.run(), ms, TimeUnit.MILLISECONDS);
+        cancels.add(timeout::cancel);
+        readers.forEach(reader -> cancels.add(reader.await(wake)));
+    }
+}

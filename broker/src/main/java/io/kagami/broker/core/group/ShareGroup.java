@@ -1,0 +1,104 @@
+package io.kagami.broker.core.group;
+
+import io.kagami.broker.core.group.ConsumerGroupRecord.GroupEpoch;
+import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/** The members of a share group. Its progress in each partition is a committed offset: see {@link io.kagami.mirror.core.group.ShareState}. */
+final class ShareGroup implements Subscribers {
+    /** The epochs that a member was told. They are not stored. */
+    record Told(int epoch, int previousEpoch) {}
+
+    private final String groupId;
+    private final NavigableMap<String, Subscription> members = new TreeMap<>();
+    private final Map<String, Told> told = new HashMap<>();
+
+    /** Null unless the log has it. */
+    private GroupEpoch epoch;
+
+    private long bytes;
+
+    ShareGroup(String groupId) {
+        this.groupId = groupId;
+        this.bytes = Footprint.group(groupId);
+    }
+
+    void replay(ShareGroupRecord record) {
+        if (record instanceof ShareGroupRecord.Epoch row) {
+            epoch = row.value();
+        } else if (record instanceof ShareGroupRecord.Member row) {
+            Subscription before =
+                    row.value() == null ? members.remove(row.memberId()) : members.put(row.memberId(), row.value());
+            bytes += Footprint.subscription(row.memberId(), row.value())
+                    - Footprint.subscription(row.memberId(), before);
+            if (row.value() == null) {
+                told.remove(row.memberId());
+            }
+        }
+    }
+
+    @Override
+    public String groupId() {
+        return groupId;
+    }
+
+    long bytes() {
+        return bytes;
+    }
+
+    boolean isVoid() {
+        return epoch == null && members.isEmpty();
+    }
+
+    GroupEpoch epoch() {
+        return epoch == null ? ShareGroups.FIRST : epoch;
+    }
+
+    NavigableMap<String, Subscription> members() {
+        return Collections.unmodifiableNavigableMap(members);
+    }
+
+    /** Null if this coordinator has not responded to the member yet. */
+    Told told(String memberId) {
+        return told.get(memberId);
+    }
+
+    void tell(String memberId, int memberEpoch, int previousEpoch) {
+        told.put(memberId, new Told(memberEpoch, previousEpoch));
+    }
+
+    String state() {
+        return members.isEmpty() ? "Empty" : "Stable";
+    }
+
+    static NavigableSet<String> topicsOf(Collection<Subscription> members) {
+        NavigableSet<String> topics = new TreeSet<>();
+        members.forEach(member -> topics.addAll(member.topics()));
+        return topics;
+    }
+
+    @Override
+    public NavigableSet<String> topics() {
+        return topicsOf(members.values());
+    }
+
+    @Override
+    public boolean isRunning() {
+        return epoch().topicsHash() != ConsumerGroup.WITHHELD;
+    }
+
+    @Override
+    public boolean isIdle() {
+        return !isRunning()
+                && members.keySet().stream()
+                        .map(told::get)
+                        .allMatch(last -> last != null && last.epoch() == epoch().epoch());
+    }
+}

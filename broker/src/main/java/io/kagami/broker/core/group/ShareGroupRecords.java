@@ -1,0 +1,72 @@
+package io.kagami.broker.core.group;
+
+import io.kagami.broker.core.group.ConsumerGroupRecord.GroupEpoch;
+import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
+import java.util.Optional;
+
+/**
+ * The layouts of {@link ShareGroupRecord}, which are Apache Kafka's. Keys are an int16 type, the group and for a member its ID. Values are an int16 0 and
+ * flexible fields:
+ *
+ * <pre>
+ * 10  member  rack?, client ID, client host, topics[]
+ * 11  group   int32 epoch, int64 hash of the topics
+ * </pre>
+ *
+ * Assignments are not stored, because they follow from these.
+ */
+final class ShareGroupRecords {
+    private static final short MEMBER = 10;
+    private static final short EPOCH = 11;
+
+    private ShareGroupRecords() {}
+
+    static byte[] key(ShareGroupRecord record) {
+        return record instanceof ShareGroupRecord.Member member
+                ? new ByteWriter()
+                        .int16(MEMBER)
+                        .string(member.groupId())
+                        .string(member.memberId())
+                        .toArray()
+                : new ByteWriter().int16(EPOCH).string(record.groupId()).toArray();
+    }
+
+    /** Null for a tombstone. */
+    static byte[] value(ShareGroupRecord record) {
+        ByteWriter out = new ByteWriter().int16(0);
+        if (record instanceof ShareGroupRecord.Epoch epoch && epoch.value() != null) {
+            return out.int32(epoch.value().epoch())
+                    .int64(epoch.value().topicsHash())
+                    .uvarint(0)
+                    .toArray();
+        }
+        if (record instanceof ShareGroupRecord.Member member && member.value() != null) {
+            Subscription value = member.value();
+            out.compactString(value.rackId()).compactString(value.clientId()).compactString(value.clientHost());
+            ConsumerGroupRecords.strings(out, value.topics());
+            return out.uvarint(0).toArray();
+        }
+        return null;
+    }
+
+    /** Empty for another type, which leaves the readers as they are. {@code value} is null for a tombstone. */
+    static Optional<GroupRecord> decode(short type, ByteReader key, ByteReader value) {
+        if (type != MEMBER && type != EPOCH) {
+            return Optional.empty();
+        }
+        if (value != null) {
+            ConsumerGroupRecords.version(value);
+        }
+        return Optional.of(
+                type == EPOCH
+                        ? new ShareGroupRecord.Epoch(
+                                key.string(false), value == null ? null : new GroupEpoch(value.int32(), value.int64()))
+                        : new ShareGroupRecord.Member(
+                                key.string(false), key.string(false), value == null ? null : subscription(value)));
+    }
+
+    private static Subscription subscription(ByteReader in) {
+        return new Subscription(
+                in.nullableString(true), in.string(true), in.string(true), ConsumerGroupRecords.strings(in));
+    }
+}

@@ -1,0 +1,191 @@
+package io.kagami.broker.core.group;
+
+import io.kagami.broker.core.group.GroupRecord.Commit;
+import io.kagami.broker.core.group.GroupRecord.Offset;
+import io.kagami.broker.core.shard.Allowance;
+import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.protocol.LongNames;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.Errors;
+
+/** Changes the offsets of share groups: for the leaders of their partitions, and for operators. An operator's change replies with a {@link Result}. */
+public final class ShareOffsets {
+    /** @param offsets what the group has afterwards for the requested partitions; empty after an error */
+    public record Result(Errors error, String message, Map<At, Committed> offsets) {
+        public static Result failed(Errors error, String message) {
+            return new Result(error, message, Map.of());
+        }
+    }
+
+    /**
+     * @param expected null for no offset
+     * @param next null to read only
+     */
+    public record Exchange(At at, Committed expected, Committed next) {}
+
+    /**
+     * @param current null for no offset
+     * @param withheld whether the group must get no records, because it does not exist or waits for its admission
+     */
+    public record Held(Committed current, boolean withheld) {}
+
+    /** @param held lacks the partitions whose exchange must be repeated */
+    public record Exchanged(Map<At, Held> held) {}
+
+    private final ShareGroups shares;
+    private final Admissions admissions;
+    private final Map<String, ClassicGroup> holders;
+    private final Allowance allowance;
+
+    ShareOffsets(ShareGroups shares, Map<String, ClassicGroup> holders, Allowance allowance, Admissions admissions) {
+        this.shares = shares;
+        this.admissions = admissions;
+        this.holders = holders;
+        this.allowance = allowance;
+    }
+
+    /** Empty unless it is a share group. */
+    public Map<At, Committed> all(String groupId) {
+        Map<At, Committed> offsets = new LinkedHashMap<>();
+        if (shares.get(groupId) != null) {
+            held(groupId)
+                    .all()
+                    .forEach((topic, partitions) -> partitions.forEach(
+                            (partition, commit) -> offsets.put(new At(topic, partition), committed(commit))));
+        }
+        return offsets;
+    }
+
+    private CommittedOffsets held(String groupId) {
+        ClassicGroup holder = holders.get(groupId);
+        return holder == null ? new CommittedOffsets() : holder.offsets();
+    }
+
+    private static Committed committed(Commit commit) {
+        return commit == null ? null : new Committed(commit.offset(), -1, commit.metadata());
+    }
+
+    /**
+     * Stores each {@code next} whose {@code expected} is still current, so that a leader does not undo what an operator or a mirror has stored
+     * since. Replies with {@link Exchanged}.
+     */
+    public Outcome exchange(long token, String groupId, List<Exchange> exchanges, long nowMs) {
+        Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
+        boolean exists = shares.get(groupId) != null;
+        Map<At, Held> held = new HashMap<>();
+        for (Exchange each : exchanges) {
+            Committed current = exists
+                    ? committed(held(groupId).get(each.at().topic(), each.at().partition()))
+                    : null;
+            boolean stores = exists
+                    && each.next() != null
+                    && Objects.equals(current, each.expected())
+                    && !each.next().equals(current);
+            if (!stores || append(groupId, each.at(), each.next(), out)) {
+                held.put(
+                        each.at(),
+                        new Held(
+                                stores ? each.next() : current,
+                                !exists
+                                        || admissions.mustWait(
+                                                groupId, Set.of(each.at().topic()))));
+            }
+        }
+        return out.reply(token, new Exchanged(held)).build();
+    }
+
+    /** Sets the state of a group without members, and creates the group if necessary. */
+    public Outcome alter(long token, String groupId, Map<At, ShareState> states, long nowMs) {
+        return decide(token, groupId, nowMs, out -> {
+            Map<At, Committed> offsets = new LinkedHashMap<>();
+            states.forEach((at, state) -> offsets.put(
+                    at, state.startOffset() < 0 ? null : new Committed(state.startOffset(), -1, state.metadata())));
+            return store(requireEmpty(shares.orNew(groupId)), offsets, out);
+        });
+    }
+
+    /** Deletes the topics' offsets of a group without members. The result has the deleted ones. */
+    public Outcome delete(long token, String groupId, Set<String> topics, long nowMs) {
+        return decide(token, groupId, nowMs, out -> {
+            requireEmpty(shares.require(groupId));
+            held(groupId)
+                    .tombstones(groupId, (topic, commit) -> topics.contains(topic))
+                    .forEach(out::append);
+            Map<At, Committed> deleted = all(groupId);
+            deleted.keySet().removeIf(at -> !topics.contains(at.topic()));
+            return deleted;
+        });
+    }
+
+    private static ShareGroup requireEmpty(ShareGroup group) {
+        if (!group.members().isEmpty()) {
+            throw new GroupRefusal(Errors.NON_EMPTY_GROUP, Errors.NON_EMPTY_GROUP.message());
+        }
+        return group;
+    }
+
+    /** @param offsets a null value deletes */
+    private Map<At, Committed> store(ShareGroup group, Map<At, Committed> offsets, Outcome.Builder out) {
+        if (group.isVoid()) {
+            out.append(new ShareGroupRecord.Epoch(group.groupId(), ShareGroups.FIRST));
+        }
+        long groupBytes = LongNames.bytes(group.groupId());
+        long batchBytes = 0;
+        Map<At, Committed> stored = new HashMap<>();
+        for (Map.Entry<At, Committed> each : offsets.entrySet()) {
+            At at = each.getKey();
+            Committed next = each.getValue();
+            batchBytes += groupBytes + at.topic().length() + Footprint.offset(commit(next, 0));
+            if (batchBytes > RecordSizes.COMMIT_BYTES_MAX) {
+                throw new GroupRefusal(
+                        Errors.INVALID_REQUEST, "The offsets do not fit in one batch. Change fewer at a time.");
+            }
+            if (!append(group.groupId(), at, next, out)) {
+                throw ConsumerGroups.noRoom();
+            }
+            if (next != null) {
+                stored.put(at, next);
+            }
+        }
+        return stored;
+    }
+
+    private static Commit commit(Committed offset, long nowMs) {
+        return offset == null ? null : new Commit(offset.offset(), -1, offset.metadata(), nowMs, -1);
+    }
+
+    /** False if there is no room for it. */
+    private boolean append(String groupId, At at, Committed next, Outcome.Builder out) {
+        Commit before = held(groupId).get(at.topic(), at.partition());
+        Commit after = commit(next, out.nowMs);
+        long growth = Footprint.offset(after) - Footprint.offset(before);
+        if (growth > 0 && !allowance.grantsOffset(growth, before != null, false)) {
+            return false;
+        }
+        out.append(new Offset(groupId, at.topic(), at.partition(), after));
+        return true;
+    }
+
+    private static Outcome decide(
+            long token, String groupId, long nowMs, Function<Outcome.Builder, Map<At, Committed>> change) {
+        try {
+            Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
+            return out.reply(token, new Result(Errors.NONE, null, change.apply(out)))
+                    .build();
+        } catch (GroupRefusal refusal) {
+            return reply(token, groupId, Result.failed(refusal.error(), refusal.getMessage()), nowMs);
+        }
+    }
+
+    private static Outcome reply(long token, String groupId, Result result, long nowMs) {
+        return new Outcome.Builder(groupId, nowMs).reply(token, result).build();
+    }
+}

@@ -1,0 +1,18 @@
+package io.kagami.broker.share;
+
+import io.kagami.broker.core.group.ShareOffsets.Exchange;
+import io.kagami.broker.core.group.ShareOffsets.Held;
+import io.kagami.mirror.ports.LocalGroups.At;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.apache.kafka.common.Uuid;
+
+/** The call with which the leader of partitions reads and stores a share group's state at the group's coordinator. It is safe to repeat. */
+public interface ShareStore {
+    /** @param tenure the caller's {@link Partition#tenure} */
+    record Write(Uuid topicId, int tenure, Exchange exchange) {}
+
+    /** The result lacks the partitions that were not handled, such as those that another node leads by now. */
+    CompletionStage<Map<At, Held>> exchange(int leader, String groupId, List<Write> writes);
+}
