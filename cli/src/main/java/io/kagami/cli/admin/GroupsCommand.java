@@ -26,11 +26,11 @@ import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code kagami groups}: consumer groups, what they have committed and how far that is from the end. */
+/** {@code kagami groups}: groups of all types, what they have committed and how far that is from the end. */
 abstract class GroupsCommand extends AdminCommand {
     @Command(
             name = "groups",
-            description = "List consumer groups, show their lag, or reset their offsets. Works with any Kafka cluster.",
+            description = "List groups, show their lag, or reset their offsets. Works with any Kafka cluster.",
             customSynopsis = "kagami groups [COMMAND | ACTION] [OPTIONS]",
             footer = {"  kagami groups list --bootstrap-server kafka1:9092", "  kagami groups describe --group billing"
             })
@@ -58,7 +58,7 @@ abstract class GroupsCommand extends AdminCommand {
 
     @Command(
             name = "list",
-            description = "List consumer groups.",
+            description = "List consumer, share and streams groups.",
             footer = "  kagami groups list --bootstrap-server kafka1:9092")
     static final class Listing extends GroupsCommand {
         Listing(Screen screen, Clusters clusters) {
@@ -101,10 +101,10 @@ abstract class GroupsCommand extends AdminCommand {
 
     abstract boolean describing();
 
-    private record Row(Described group, TopicPartition partition, long committed, long end) {
+    private record Row(Described group, TopicPartition partition, long committed, long end, long shareLag) {
         /** -1 when the end is unknown, or lies before the commit. */
         long lag() {
-            return end < committed ? -1 : end - committed;
+            return shareLag >= 0 ? shareLag : end < committed ? -1 : end - committed;
         }
     }
 
@@ -207,8 +207,8 @@ abstract class GroupsCommand extends AdminCommand {
     }
 
     private static List<Row> rows(Wire wire, Groups groups, List<Listed> listed) {
-        Map<Listed, Map<TopicPartition, Long>> committed = new LinkedHashMap<>();
-        listed.forEach(group -> committed.put(group, groups.committed(group)));
+        Map<Listed, Map<TopicPartition, Groups.Position>> committed = new LinkedHashMap<>();
+        listed.forEach(group -> committed.put(group, groups.positions(group.group(), group.isShare())));
         TreeSet<String> topics = committed.values().stream()
                 .flatMap(offsets -> offsets.keySet().stream())
                 .map(TopicPartition::topic)
@@ -222,7 +222,7 @@ abstract class GroupsCommand extends AdminCommand {
         committed.forEach((group, offsets) -> {
             Described described = groups.describe(group);
             offsets.forEach((partition, offset) ->
-                    rows.add(new Row(described, partition, offset, ends.getOrDefault(partition, -1L))));
+                    rows.add(new Row(described, partition, offset.offset(), ends.getOrDefault(partition, -1L), offset.lag())));
         });
         return rows;
     }

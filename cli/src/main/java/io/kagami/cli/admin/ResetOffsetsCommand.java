@@ -78,8 +78,9 @@ final class ResetOffsetsCommand extends AdminCommand {
         require(!target.isNegativeOffset(), "--to-offset must not be negative. To go back, use --shift-by.");
         try (Wire wire = connection.connect(clusters)) {
             Groups groups = new Groups(wire);
-            groups.requireNoMembers(group);
-            Map<TopicPartition, Long> committed = groups.committed(group);
+            boolean share = groups.requireNoMembers(group).share();
+Map<TopicPartition, Long> committed = new LinkedHashMap<>();
+groups.positions(group, share).forEach((partition, position) -> committed.put(partition, position.offset()));
             List<TopicSelector> selectors = allTopics ? selectorsOf(committed.keySet()) : topics;
             ClusterMetadata metadata = wire.metadata(
                     selectors.stream().map(TopicSelector::topic).distinct().toList());
@@ -100,7 +101,7 @@ final class ResetOffsetsCommand extends AdminCommand {
                 table(screen.terminal(), changes, PREVIEW_ROWS_MAX);
                 Confirmation.ask(screen, effect(changes), "Reset the offsets on " + connection.target(clusters) + "?");
             }
-            return commit(groups, changes, !asks);
+            return commit(groups, share, changes, !asks);
         }
     }
 
@@ -190,10 +191,10 @@ final class ResetOffsetsCommand extends AdminCommand {
                 + "." + (moves.size() == changes.size() ? "" : " It " + first);
     }
 
-    private int commit(Groups groups, List<Change> changes, boolean withTable) {
+    private int commit(Groups groups, boolean share, List<Change> changes, boolean withTable) {
         Map<TopicPartition, Result<Void>> results = new TreeMap<>(Partitions.ORDER);
         results.putAll(
-                groups.commit(group, changes.stream().collect(Collectors.toMap(Change::partition, Change::newOffset))));
+                groups.commit(group, share, changes.stream().collect(Collectors.toMap(Change::partition, Change::newOffset))));
         long reset = results.values().stream().filter(Result::ok).count();
         print(
                 changes,

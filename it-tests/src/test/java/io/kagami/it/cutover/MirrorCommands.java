@@ -40,6 +40,11 @@ final class MirrorCommands {
         List<String> arguments =
                 new ArrayList<>(List.of("mirrors", command, MIRROR, "--topics", String.join(",", topics)));
         arguments.addAll(List.of(options));
+return execute(arguments); }
+
+void alter(String config) { execute(new ArrayList<>(List.of("mirrors", "alter", MIRROR, "--config", config))).ok(); }
+
+private Cli.Result execute(List<String> arguments) {
         Announce.say(LocalTime.now(ZoneId.systemDefault()) + " kagami " + String.join(" ", arguments));
         arguments.addAll(List.of("--json", "--command-config", config.toString()));
         Cli.Result result = Cli.run(

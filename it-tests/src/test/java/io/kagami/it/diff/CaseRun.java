@@ -46,7 +46,7 @@ final class CaseRun {
             ApiKeys.LIST_TRANSACTIONS,
             ApiKeys.LIST_CONFIG_RESOURCES,
             ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
-            ApiKeys.CONSUMER_GROUP_DESCRIBE,
+            ApiKeys.CONSUMER_GROUP_DESCRIBE, ApiKeys.SHARE_GROUP_DESCRIBE, ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
             ApiKeys.DESCRIBE_QUORUM);
 
     /** Where clients go by the order of an answer; elsewhere Kafka's is that of its hash maps. */

@@ -33,7 +33,7 @@ public final class Comparison {
             "produce.txt",
             "fetch.txt",
             "groups.txt",
-            "consumers.txt",
+            "consumers.txt", "shares.txt",
             "offsets.txt",
             "transactions.txt",
             "topics.txt",

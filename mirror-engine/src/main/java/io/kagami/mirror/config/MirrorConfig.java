@@ -67,8 +67,7 @@ public record MirrorConfig(
      */
     public record Syncs(
             TopicSelector groups,
-            int groupsEveryMs,
-            boolean destructiveConfigs,
+            int groupsEveryMs, boolean shareAcknowledgements, boolean destructiveConfigs,
             AclRules aclsInclude,
             AclRules aclsExclude) {
         public boolean syncsAcls() {

@@ -1,4 +1,5 @@
 package io.kagami.mirror.leader;
+import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.group.GroupRules;
@@ -49,12 +50,20 @@ final class FencedCommits {
                 below -> epochAt(offset.partition(), log, below));
         return new Change(
                 offset.expected(),
-                new Committed(offset.offset(), epoch, offset.original().metadata()),
+                committed(offset, epoch, log),
                 offset.evenIfSubscribed(),
                 log.leaderEpoch());
     }
 
-    /** Searches the epoch history backwards, because committed offsets are usually near the end. */
+    /** A range above the high watermark would mark the records as acknowledged that get its offsets after a failover. */
+private static Committed committed(FencedOffset offset, int epoch, Position log) {
+ String metadata = offset.original().metadata();
+ return ShareState.isIn(metadata)
+  ? new Committed(offset.offset(), -1, ShareState.parse(offset.offset(), metadata).below(Math.max(offset.offset(), log.highWatermark())).metadata())
+  : new Committed(offset.offset(), epoch, metadata);
+}
+
+/** Searches the epoch history backwards, because committed offsets are usually near the end. */
     private int epochAt(MirrorPartition id, Position log, long offset) {
         if (offset < log.startOffset() || offset >= log.endOffset()) {
             return -1;

@@ -16,18 +16,17 @@ public interface SyncedOffsets {
      * @param topicId of the local topic
      */
     record Key(String group, Uuid topicId, int partition) {
-        private static final int GROUP_TYPE = -1;
+        private static final int SHARE_REPEATS = -1;
         private static final int GONE_TIME = -2;
         private static final int REFUSAL = -3;
         private static final int FIRST_WRITE_BACK = -16;
 
-        /** Of no partition: the group's type on the source. It is deleted with the topic, and not stored during an upgrade. */
-        public static Key ofGroupType(String group, Uuid topicId) {
-            return new Key(group, topicId, GROUP_TYPE);
+        /** Of no partition: how many records of the topic a share group would get again. Format 7 has a group's type here. */ public static Key ofShareRepeats(String group, Uuid topicId) {
+            return new Key(group, topicId, SHARE_REPEATS);
         }
 
-        public boolean isGroupType() {
-            return partition == GROUP_TYPE;
+        public boolean isShareRepeats() {
+            return partition == SHARE_REPEATS;
         }
 
         /** Of no partition: when an offset of this group and topic last disappeared from the source. It is stored from format 8. */

@@ -1,4 +1,5 @@
 package io.kagami.mirror.source;
+import io.kagami.mirror.loop.Flow;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -61,6 +62,7 @@ public final class SourceCluster {
     private static final int LEADER_ONLY_FETCH = 10;
 
     private final MirrorContext mirror;
+private SourceShares shares;
     private ClusterClient client;
     private final Consumer<String> onWrongCluster;
     private final Map<String, Topic> topics = new HashMap<>();
@@ -426,7 +428,12 @@ public final class SourceCluster {
         return offsets;
     }
 
-    public SourceMirrors mirrors() {
+    public SourceShares shares() {
+ if (shares == null) { shares = new SourceShares(mirror, new TargetClient(new Flow(mirror.executor()), this)); }
+ return shares;
+}
+
+public SourceMirrors mirrors() {
         return mirrors;
     }
 

@@ -1,4 +1,5 @@
 package io.kagami.mirror.source;
+import java.util.stream.Stream;
 
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
@@ -18,22 +19,25 @@ import java.util.concurrent.CompletableFuture;
 public final class SourceGroupConfigs {
     private static final Limits<String> LIMITS = Limits.names(500, 1 << 18).inFlight(8, 1);
 
-    private final List<String> keys;
-    private final Found found = new Found(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeMap<>());
+    private static final String DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
+
+private final List<String> keys;
+    private final Found found = new Found(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeMap<>(), new TreeSet<>());
 
     /**
      * Each requested group is in one of {@code overrides}, {@code denied} and {@code failures}.
      *
      * @param defaults the values that groups inherit from the source's brokers
+ * @param deadLettering the groups that have a dead-letter queue
      */
     public record Found(
             Map<String, Map<String, String>> overrides,
             Map<String, String> defaults,
             Set<String> denied,
-            Map<String, String> failures) {}
+            Map<String, String> failures, Set<String> deadLettering) {}
 
     private SourceGroupConfigs(Set<String> keys) {
-        this.keys = List.copyOf(keys);
+        this.keys = Stream.concat(keys.stream(), Stream.of(DEAD_LETTER_TOPIC)).toList();
     }
 
     /** The future never fails. */
@@ -62,7 +66,7 @@ public final class SourceGroupConfigs {
     private void onConfigs(String group, List<ConfigEntry> configs) {
         Map<String, String> overrides = new TreeMap<>();
         for (ConfigEntry config : configs) {
-            if (keys.contains(config.name()) && config.value() != null) {
+            if (config.name().equals(DEAD_LETTER_TOPIC)) { if (config.value() != null && !config.value().isBlank()) { found.deadLettering().add(group); } } else if (keys.contains(config.name()) && config.value() != null) {
                 Map<String, String> values =
                         config.source() == ConfigEntry.GROUP_OVERRIDE ? overrides : found.defaults();
                 values.put(config.name(), config.value().trim());

@@ -1,4 +1,6 @@
 package io.kagami.mirror.source;
+import java.util.ArrayList;
+import java.util.function.Function;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
@@ -45,22 +47,10 @@ public final class SourceGroups {
     private static final int NAMED_ROWS_MAX = 1_000_000;
 
     private static final int NAMED_ROWS_PER_REQUEST = 10_000;
-    /** The group types that the destination cannot coordinate. The codes are stored. */
-    public enum Unsupported {
-        SHARE(0),
-        STREAMS(1);
+    /** The group types that the destination can coordinate only once all its nodes have format 8. */
+public enum Unsupported { SHARE, STREAMS;
 
-        private final int code;
-
-        Unsupported(int code) {
-            this.code = code;
-        }
-
-        public int code() {
-            return code;
-        }
-
-        /** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
+/** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
         public static Optional<Unsupported> of(ListedGroup group) {
             return Stream.of(values())
                     .filter(type -> type.name().equalsIgnoreCase(group.groupType())
@@ -78,8 +68,12 @@ public final class SourceGroups {
     public record Query(
             TopicSelector selected, Set<String> known, List<String> literal, Set<At> partitions, boolean stable) {}
 
-    /** One group's offsets. Both maps are empty if the group does not exist. */
-    public record Offsets(Map<At, There> committed, Map<At, Errors> errors) {
+    /**
+ * One group's offsets. All maps are empty if the group does not exist.
+ *
+ * @param shares of a share group, also those without a start offset; the others are in {@code committed} as a {@link ShareState}
+ */
+public record Offsets(Map<At, There> committed, Map<At, Errors> errors, Map<At, SourceShares.Row> shares) {
         public boolean has(At at) {
             return committed.containsKey(at) || errors.containsKey(at);
         }
@@ -107,6 +101,8 @@ public final class SourceGroups {
     private final Map<Integer, Connection> connections = new TreeMap<>();
     private final Map<Integer, Set<String>> listed = new HashMap<>();
     private final Set<String> expected = new HashSet<>();
+/** The listed groups that are not share groups. */
+private final Set<String> ofConsumers = new HashSet<>();
     /** Groups for which offsets or a final error have arrived. */
     private final Set<String> resolved = new HashSet<>();
 
@@ -209,8 +205,9 @@ public final class SourceGroups {
                 continue;
             }
             Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
-            if (unsupported.get(group.groupId()) != Unsupported.SHARE && reader.admits(group.groupId())) {
-                String id = LongNames.share(group.groupId());
+            boolean share = unsupported.get(group.groupId()) == Unsupported.SHARE;
+if ((!share || source.shares().isEnabled()) && reader.admits(group.groupId())) { String id = LongNames.share(group.groupId());
+if (!share) { ofConsumers.add(id); }
                 listed.get(node).add(id);
                 expected.add(id);
             }
@@ -230,7 +227,7 @@ public final class SourceGroups {
                         problem("no coordinator on the source returned the offsets of group "
                                 + Texts.named(left, Printable::of));
                     }
-                    reader.onEnd(unsupported, complete);
+                    reader.onEnd(source.shares().isEnabled() ? Map.of() : unsupported, complete);
                 });
     }
 
@@ -286,20 +283,39 @@ public final class SourceGroups {
 
     private void send(
             Connection connection, List<String> groups, int version, Map<String, Offsets> found, Runnable next) {
-        executor.onComplete(
-                call(groups, version).sendTo(connection::send),
-                results -> {
-                    results.forEach((group, result) -> onResult(group, result, found));
-                    next.run();
-                },
-                failure -> {
-                    problem("source broker " + connection.node().id() + " did not return group offsets: "
-                            + Texts.reason(failure));
-                    next.run();
-                });
-    }
+        Consumer<Throwable> failed = failure -> {
+  problem("source broker " + connection.node().id() + " did not return group offsets: " + Texts.reason(failure));
+  next.run();
+};
+executor.onComplete(call(groups, version).sendTo(connection::send), results -> {
+  List<String> shares = new ArrayList<>();
+  results.forEach((group, result) -> {
+    if (mayBeShareGroup(connection, group, result)) { shares.add(group); } else { onResult(group, result, this::offsets, found); }
+  });
+  if (shares.isEmpty()) { next.run(); return; }
+  executor.onComplete(source.shares().read(connection::send, shares, query.partitions()::contains), read -> {
+    read.forEach((group, result) -> onResult(group, result, SourceGroups::ofShareGroup, found));
+    next.run();
+  }, failed);
+}, failed);
+}
 
-    private Call<Map<String, Result<List<Fetched>>>> call(List<String> groups, int version) {
+/** OffsetFetch shows a share group as one without offsets. */
+private boolean mayBeShareGroup(Connection connection, String group, Result<List<Fetched>> result) {
+  return !ofConsumers.contains(group) && (result.ok() ? result.value().isEmpty() : result.error() == Errors.GROUP_ID_NOT_FOUND)
+    && source.shares().isEnabled() && connection.version(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS.id).isPresent();
+}
+
+private static Offsets ofShareGroup(Map<At, SourceShares.Row> rows) {
+  Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), rows);
+  rows.forEach((at, row) -> {
+    if (row.error() != Errors.NONE) { offsets.errors().put(at, row.error()); }
+    else if (row.state() != null) { offsets.committed().put(at, row.state().toOffset()); }
+  });
+  return offsets;
+}
+
+private Call<Map<String, Result<List<Fetched>>>> call(List<String> groups, int version) {
         List<TopicPartition> partitions =
                 namesPartitions(version) ? TargetLogs.topicPartitions(query.partitions()) : null;
         return version < GroupOffsetCalls.MANY_GROUPS_FROM
@@ -307,13 +323,13 @@ public final class SourceGroups {
                 : GroupOffsetCalls.fetchMany(groups, partitions, requiresStable(version));
     }
 
-    private void onResult(String group, Result<List<Fetched>> result, Map<String, Offsets> found) {
+    private <V> void onResult(String group, Result<V> result, Function<V, Offsets> convert, Map<String, Offsets> found) {
         if (result.isOmitted() || result.error() == Errors.NOT_COORDINATOR) {
             return;
         }
         resolved.add(group);
         switch (result.error()) {
-            case NONE -> found.put(LongNames.share(group), offsets(result.value()));
+            case NONE -> found.put(LongNames.share(group), convert.apply(result.value()));
             case GROUP_ID_NOT_FOUND -> found.put(LongNames.share(group), offsets(List.of()));
             case GROUP_AUTHORIZATION_FAILED -> reader.onDenied(group);
             default ->
@@ -323,7 +339,7 @@ public final class SourceGroups {
     }
 
     private Offsets offsets(List<Fetched> rows) {
-        Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>());
+        Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), Map.of());
         for (Fetched row : rows) {
             At at = new At(row.partition().topic(), row.partition().partition());
             if (!query.partitions().contains(at)) {

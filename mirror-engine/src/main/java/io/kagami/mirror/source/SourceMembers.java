@@ -118,8 +118,7 @@ public final class SourceMembers {
                                     standalone.add(group.groupId());
                                 }
                                 if (!"Empty".equals(group.groupState())
-                                        && SourceGroups.Unsupported.of(group).orElse(null)
-                                                != SourceGroups.Unsupported.SHARE) {
+                                        ) {
                                     wanted.add(group.groupId());
                                     coordinators.put(group.groupId(), node);
                                 }

@@ -1,4 +1,5 @@
 package io.kagami.mirror.sync;
+import io.kagami.mirror.core.group.GroupRules.There;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.cut.Piece;
@@ -39,6 +40,8 @@ public final class CommitTail {
     private final Map<Transaction, Set<Commit>> open = new HashMap<>();
 
     private Set<Commit> committed = new HashSet<>();
+private Map<String, Map<At, There>> shareOffsets = new HashMap<>();
+private final GroupSync.ShareListener shareListener = (group, at, value) -> shareOffsets.computeIfAbsent(group, any -> new HashMap<>()).put(at, value);
     /** They are read twice, because a group coordinator shows a commit only a moment after its log does. */
     private Set<Commit> previous = Set.of();
 
@@ -56,6 +59,7 @@ public final class CommitTail {
         this.sync = sync;
         this.connections = connections;
         this.completeRound = completeRound;
+sync.addShareListener(shareListener);
     }
 
     /**
@@ -120,7 +124,14 @@ public final class CommitTail {
         });
     }
 
-    private void onGap() {
+    /** What the syncs have read of share groups since the last call, by group. Kafka does not write that to {@code __consumer_offsets}. */
+public Map<String, Map<At, There>> takeShareOffsets() {
+ Map<String, Map<At, There>> taken = shareOffsets;
+ shareOffsets = new HashMap<>();
+ return taken;
+}
+
+private void onGap() {
         sinceMs = mirror.executor().elapsedMs();
         dueAtMs = sinceMs;
         completeRound.run();
@@ -128,6 +139,7 @@ public final class CommitTail {
 
     public void close() {
         closed = true;
+sync.removeShareListener(shareListener);
         connections.close();
     }
 }

@@ -85,7 +85,7 @@ final class Coverage {
 
     private boolean isNew(SyncedOffsets.Key key, There value) {
         return store.history(key)
-                .filter(history -> history.latestOffset() == value.offset())
+                .filter(history -> history.endsWith(value))
                 .isEmpty();
     }
 

@@ -1,4 +1,6 @@
 package io.kagami.mirror.sync;
+import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -59,7 +61,7 @@ final class GroupSync {
     private final SourceCluster source;
     private final SyncedGroups synced;
     private final PartitionLeaders leaders;
-    private final UnsupportedGroups unsupported;
+    private final ShareSync shares;
     private final RefusedGroups refused;
     private final OffsetExpiry expiry;
     private final SourceCommits sourceCommits;
@@ -74,7 +76,15 @@ final class GroupSync {
     /** The running round, then those that wait. A round with older offsets of the source would take them for a reset. */
     private final Deque<Runnable> rounds = new ArrayDeque<>();
 
-    private GroupProblems lastProblems = new GroupProblems();
+    /** Empty unless an upgrade is in progress. */
+private final Map<String, SourceGroups.Unsupported> unsupported = new HashMap<>();
+
+private final List<ShareListener> shareListeners = new ArrayList<>();
+
+/** Gets each offset of a share group that a round has read. */
+interface ShareListener { void onOffset(String group, At at, There value); }
+
+private GroupProblems lastProblems = new GroupProblems();
 
     /** The result of a round for some groups. */
     interface Obstacles {
@@ -90,7 +100,12 @@ final class GroupSync {
     record Trigger(long sinceMs, long untilMs, Set<String> topics, SourceConnections connections) {}
 
     /** One offset that was read from the source. */
-    private record Item(SyncedOffsets.Key key, At at, There source) {}
+    private record Item(SyncedOffsets.Key key, At at, There source) {
+ boolean isShare() { return ShareState.isIn(source.metadata()); }
+
+ /** Empty ranges for any other group. */
+ ShareState state() { return ShareState.parse(source.offset(), source.metadata()); }
+}
 
     GroupSync(
             MirrorContext mirror,
@@ -103,20 +118,27 @@ final class GroupSync {
         this.source = source;
         this.synced = synced;
         this.leaders = leaders;
-        this.unsupported = new UnsupportedGroups(mirror);
+        this.shares = new ShareSync(mirror, source, synced);
         this.refused = new RefusedGroups(mirror, synced);
         this.expiry = new OffsetExpiry(mirror, synced);
         this.sourceCommits = new SourceCommits(mirror);
     }
 
-    SourceCommits sourceCommits() {
+    void addShareListener(ShareListener listener) { shareListeners.add(listener); }
+
+void removeShareListener(ShareListener listener) { shareListeners.remove(listener); }
+
+/** Names the share groups of these topics that would get records again. */
+List<Notice> repeats(Collection<String> topics) { return shares.notices(topics); }
+
+SourceCommits sourceCommits() {
         return sourceCommits;
     }
 
     /** Requires that the store is loaded. */
     void load() {
         synced.load();
-        unsupported.load();
+        
         refused.load();
     }
 
@@ -217,7 +239,7 @@ final class GroupSync {
 
     /** Selected groups that cannot continue on the destination as they are. They may consume any topic. */
     List<Notice> unsynced() {
-        List<Notice> notes = new ArrayList<>(unsupported.notices());
+        List<Notice> notes = new ArrayList<>(UnsupportedGroups.notices(unsupported, mirror.config().syncs().groups()));
         Set<String> denied = source.faults().deniedGroups();
         if (!denied.isEmpty()) {
             notes.add(StatusCode.GROUPS_DENIED.of(Texts.named(denied, Printable::of)));
@@ -234,6 +256,7 @@ final class GroupSync {
     List<Notice> differences(String topic) {
         List<Notice> notes = new ArrayList<>(unsynced());
         notes.addAll(refused(List.of(topic)));
+notes.addAll(repeats(List.of(topic)));
         // A drain has synced the offsets, perhaps under an earlier coordinator.
         boolean drained = mirror.cluster()
                 .topic(topic)
@@ -417,6 +440,10 @@ final class GroupSync {
 
         @Override
         public void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
+shares.complete(groups, topics, stable && only == null, failure -> problems.failed("the offsets of share groups were not synced: " + Texts.reason(failure)), () -> onOffsets(groups, requestedAtMs, next));
+}
+
+private void onOffsets(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
             Set<String> omitted = new TreeSet<>();
             groups.forEach((group, offsets) -> known.getOrDefault(group, List.of()).stream()
                     .filter(at -> !offsets.has(at))
@@ -457,6 +484,7 @@ final class GroupSync {
                 offsets.committed().forEach((at, value) -> {
                     items.add(new Item(key(group, at), at, value));
                     coverage.onRead(key(group, at), value);
+if (offsets.shares().containsKey(at)) { shareListeners.forEach(listener -> listener.onOffset(group, at, value)); }
                 });
                 if (!offsets.errors().isEmpty()
                         || offsets.committed().keySet().stream().anyMatch(at -> synced.isAbsent(key(group, at)))) {
@@ -471,8 +499,7 @@ final class GroupSync {
                 }
             });
             Consumer<Map<String, Standing>> store = standings -> {
-                items.removeIf(item -> !standings.containsKey(item.key().group())
-                        || confirmUnchanged(item, standings.get(item.key().group()), requestedAtMs));
+                items.removeIf(item -> !standings.containsKey(item.key().group()) || hasOtherType(item, standings.get(item.key().group())) || confirmUnchanged(item, standings.get(item.key().group()), requestedAtMs));
                 items.forEach(item -> noteAdvance(item, standings.get(item.key().group())));
                 readStatuses(items, statuses -> {
                     for (Item item : items) {
@@ -497,10 +524,17 @@ final class GroupSync {
             expiry.onGone(toStore.keySet(), () -> readDestination(groups, store));
         }
 
-        /** An offset that was written back is never ahead of the group's own. */
-        private void noteAdvance(Item item, Standing standing) {
-            SyncedOffset last = synced.get(item.key());
-            if (item.source().offset()
+        private boolean hasOtherType(Item item, Standing standing) {
+ Committed own = standing.offsets().get(item.at());
+ boolean other = own != null && ShareState.isIn(own.metadata()) != item.isShare();
+ if (other) {
+  problems.failed(item.at().topic(), "group " + Printable.of(item.key().group()) + " is a share group on only one of the clusters; delete it on the destination, or add it to groups.exclude");
+ }
+ return other;
+}
+
+/** An offset that was written back is never ahead of the group's own. A share group commits only while it has members. */
+private void noteAdvance(Item item, Standing standing) { SyncedOffset last = synced.get(item.key()); if (!item.isShare() && item.source().offset()
                     > Math.max(last == null ? -1 : last.sourceOffset(), standing.offset(item.at()))) {
                 sourceCommits.onCommit(item.at().topic(), item.key().group(), last != null);
             }
@@ -519,8 +553,7 @@ final class GroupSync {
             boolean unchanged = !stable
                     && log != null
                     && FencedOffset.range(log).clamp(offset) == offset
-                    && standing.offset(item.at()) == offset
-                    && new SyncedOffset(offset, State.SYNCED).equals(synced.get(item.key()))
+                    && standing.offset(item.at()) == offset && (!item.isShare() || standing.offsets().get(item.at()).metadata().equals(item.source().metadata())) && new SyncedOffset(offset, State.SYNCED).equals(synced.get(item.key()))
                     && !mirror.isRestoring(item.at().topic());
             if (unchanged) {
                 exact(item);
@@ -631,7 +664,7 @@ final class GroupSync {
                 Verdict verdict = judge(item, standings, log);
                 Runnable settled = () -> {
                     toStore.put(item.key(), verdict.after());
-                    if (verdict.offset() >= item.source().offset()) {
+                    if (verdict.offset() >= item.source().offset() && (item.state().ranges().isEmpty() || item.state().endOffset() <= log.highWatermark())) {
                         exact(item);
                     } else if (only != null && stable) {
                         clamped.add(item);
@@ -641,8 +674,9 @@ final class GroupSync {
                         synced.confirm(item.key(), requestedAtMs);
                     }
                 };
-                if (!verdict.commit()
-                        && !restoresMetadata(item, standings.get(item.key().group()))) {
+                Standing standing = standings.get(item.key().group());
+Optional<ShareState> state = shareState(item, standing, verdict, log);
+if (!verdict.commit() && state.isEmpty() && !restoresMetadata(item, standing)) {
                     settled.run();
                     continue;
                 }
@@ -654,10 +688,7 @@ final class GroupSync {
                 FencedOffset change = new FencedOffset(
                         status.id(),
                         status.action(),
-                        standings.get(group).offset(item.at()),
-                        verdict.offset(),
-                        item.source(),
-                        false);
+                        standing.offset(item.at()), state.map(ShareState::startOffset).orElse(verdict.offset()), state.map(ShareState::toOffset).orElse(item.source()), false);
                 commits.add(group, change, applied -> {
                     if (applied) {
                         offsetCount++;
@@ -677,7 +708,20 @@ final class GroupSync {
             commits.run(problems::failed, movedBack.isEmpty() ? store : () -> flush(store, dropRefused));
         }
 
-        /** Kafka Streams keeps its stream time in the metadata of an offset. */
+        /** What a share group must have instead of its present state. It keeps what it has acknowledged here, unless it was reset on the source. */
+private Optional<ShareState> shareState(Item item, Standing standing, Verdict verdict, Position log) {
+ Committed own = standing.offsets().get(item.at());
+ if (!item.isShare() || own == null || verdict.back() || verdict.offset() != item.source().offset()
+   || standing.subscribed().contains(item.at().topic()) || mirror.isRestoring(item.at().topic())) {
+  return Optional.empty();
+ }
+ ShareState present = ShareState.parse(own.offset(), own.metadata());
+ ShareState read = item.state().below(log.highWatermark());
+ return Optional.of(present.isLocalProgress() ? present.plus(read) : read)
+   .filter(next -> next.startOffset() != present.startOffset() || !next.ranges().equals(present.ranges()));
+}
+
+/** Kafka Streams keeps its stream time in the metadata of an offset. */
         private boolean restoresMetadata(Item item, Standing standing) {
             return mirror.isRestoring(item.at().topic())
                     && !standing.subscribed().contains(item.at().topic())
@@ -711,15 +755,13 @@ final class GroupSync {
                 ended.accept(this);
                 return;
             }
-            unsupported.onListed(listed, complete);
+            if (complete || source.shares().isEnabled()) { unsupported.clear(); }
+unsupported.putAll(listed);
             List<Uuid> inSync = topics.keySet().stream()
                     .filter(topic -> !problems.hasAny(topic))
                     .map(topics::get)
                     .toList();
-            unsupported.store(
-                    topics.values().iterator().next(),
-                    this::notStored,
-                    () -> refused.endRound(inSync, this::notStored, this::expire));
+            refused.endRound(inSync, this::notStored, this::expire);
         }
 
         /** Only a complete read shows that an offset is still gone. A drain does not wait for the expiry unless it needs the room. */

@@ -1,4 +1,5 @@
 package io.kagami.mirror.sync;
+import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -150,19 +151,20 @@ final class OffsetClamp {
         }
         boolean follows = !standing.subscribed().contains(part.id().topic()) && !part.neverAligned() && selected;
         long offset = GroupRules.atStop(last, current.offset(), follows, part.mirroredEnd(), log);
-        There back = covered.target(part.id().topic(), key)
-                .filter(target -> follows
-                        && log.clamp(target.offset()) < offset
+        ShareState share = ShareState.parse(current.offset(), current.metadata());
+There back = covered.target(part.id().topic(), key)
+ .map(target -> ShareState.isIn(current.metadata()) ? ShareState.parse(target.offset(), target.metadata()).toOffset() : target)
+ .filter(target -> follows && !share.isLocalProgress() && (log.clamp(target.offset()) < offset || hasLaterRanges(share, target))
                         && !GroupRules.hasMoved(last, current.offset(), false, log.startOffset()))
                 .orElse(null);
         // If a client commits in the meantime, its offset stays.
-        if (back != null && log.clamp(back.offset()) != current.offset()) {
+        if (back != null && (log.clamp(back.offset()) != current.offset() || hasLaterRanges(share, back))) {
             unset.merge(part, 1, Integer::sum);
             commits.add(
                     key.group(),
                     new FencedOffset(part.id(), part.action(), current.offset(), log.clamp(back.offset()), back, false),
                     applied -> unset.merge(part, applied ? -1 : 0, Integer::sum));
-        } else if (back == null && offset != current.offset()) {
+        } else if (back == null && (offset != current.offset() || share.endOffset() > log.highWatermark())) {
             There original = new There(current.offset(), current.leaderEpoch(), current.metadata());
             commits.add(
                     key.group(),
@@ -171,7 +173,12 @@ final class OffsetClamp {
         }
     }
 
-    List<Notice> differences(String topic) {
+    /** Whether a share group has acknowledged more above the same start offset since the covered round. */
+private static boolean hasLaterRanges(ShareState share, There covered) {
+ return !share.ranges().isEmpty() && covered.offset() == share.startOffset() && !covered.metadata().equals(share.metadata());
+}
+
+List<Notice> differences(String topic) {
         return failures.containsKey(topic)
                 ? List.of(StatusCode.OFFSETS_NOT_CLAMPED.of(failures.get(topic)))
                 : List.of();

@@ -103,8 +103,8 @@ final class OffsetExpiry {
                 .map(SyncedOffsets.Key::group)
                 .collect(Collectors.toSet());
         return keys.stream()
-                .filter(key -> key.isGroupType()
-                        ? mirror.synced().last(mirror.name(), key).orElse(0) == UnsupportedGroups.NONE
+                .filter(key -> key.isShareRepeats()
+                        ? !ShareSync.hasRepeats(mirror, key) || !groups.contains(key.group())
                         : (key.isGoneTime() && !needed.contains(key))
                                 || (key.isWriteBack() && !groups.contains(key.group())))
                 .toList();

@@ -324,6 +324,8 @@ public final class Syncs {
                 FindingKind.GROUP_OFFSETS,
                 comparison.differences(topics, row -> row.isExpected()));
         add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.unsynced());
+add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.repeats(topics));
+add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.deadLetterQueues(topics));
         add(findings, Severity.ERROR, FindingKind.GROUP_OFFSETS, groupSync.refused(topics));
         AccessReport access = acls.verify(topics);
         add(findings, Severity.ERROR, FindingKind.ACLS, access.differences());
@@ -373,7 +375,8 @@ public final class Syncs {
         differences.addAll(groupSync.differences(topic));
         differences.addAll(groupConfigs.differences(List.of(topic)));
         differences.addAll(groupConfigs.failures(List.of(topic)));
-        differences.addAll(clamp.differences(topic));
+        differences.addAll(groupConfigs.deadLetterQueues(List.of(topic)));
+differences.addAll(clamp.differences(topic));
         differences.addAll(groupsAtStop.differences(topic));
         differences.addAll(acls.differences());
         return differences;
@@ -402,6 +405,8 @@ public final class Syncs {
         }
         List<Notice> warnings = new ArrayList<>(moves.warnings());
         warnings.addAll(groupConfigs.denials());
+warnings.addAll(groupSync.repeats(topics));
+warnings.addAll(groupConfigs.deadLetterQueues(topics));
         return groups.report(new SyncNotes(groups.last().notes(), differences, warnings));
     }
 

@@ -18,7 +18,7 @@ class TargetGroupsTest {
     }
 
     private static boolean hasMembers(int members) {
-        return TargetGroups.hasMembers(Result.of(new GroupDescription("", members, Subscriptions.OPAQUE, Set.of())));
+        return TargetGroups.hasMembers(Result.of(new GroupDescription("", members, Subscriptions.OPAQUE, Set.of(), false)));
     }
 
     @Test

@@ -97,11 +97,11 @@ public enum Remedy {
     CHOOSE_WRITER(
             "Restore it on the source after a drill, or start it by name on the destination if its applications have moved"),
     CHECK_UPSTREAM("Run `kagami mirrors check ...` on each upstream mirror, and drain a chain from its origin onwards"),
-    USE_CLASSIC_PROTOCOL(
-            "Start these applications on the destination with group.protocol=classic, which resumes from the synced offsets"),
-    USE_CONSUMER_GROUP(
-            "Change these applications to consumer groups and set their offsets before they start, or add the groups to groups.exclude"),
-    RAISE_REPLICATION("Raise {config} on every node"),
+    FINISH_GROUP_UPGRADE("Upgrade the remaining nodes before these applications move"),
+COPY_ACKNOWLEDGEMENTS("To avoid the repeats, set groups.share.acknowledgements=true and grant the mirror's principal CLUSTER_ACTION on the other cluster"),
+WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
+FREE_GROUP_IDS("Delete those groups on the target or enable share groups there, or add the groups to groups.exclude"),
+RAISE_REPLICATION("Raise {config} on every node"),
     RESTORE_REPLICAS("{steps}"),
     FREE_DISKS("Free the full disks"),
     ADD_REPLICAS("Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics"),

@@ -449,8 +449,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     }
 
     private boolean allNodesKnow(Key key) {
-        Brokers brokers = cluster.image().brokers();
-        return key.isOffset() || (key.isGroupType() ? brokers.storesStatusCodes() : brokers.hasFormat8());
+        return key.isOffset() || cluster.image().brokers().hasFormat8();
     }
 
     @Override

@@ -1,4 +1,7 @@
 package io.kagami.mirror.coordinator.inspect;
+import io.kagami.mirror.loop.Flow;
+import java.util.Set;
+import io.kagami.mirror.source.SourceGroupConfigs;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -56,7 +59,8 @@ public final class SourceInspection {
     private final Map<AclOperation, List<String>> denied = new EnumMap<>(AclOperation.class);
     private final SortedSet<String> groups = new TreeSet<>();
     private final Map<String, SourceGroups.Unsupported> unsupported = new TreeMap<>();
-    private final List<PatternMatch> matches = new ArrayList<>();
+    private final Set<String> deadLettering = new TreeSet<>();
+private final List<PatternMatch> matches = new ArrayList<>();
     private final List<Notice> warnings = new ArrayList<>();
     private final List<Notice> cutProblems = new ArrayList<>();
     /** Null until the source has listed them. */
@@ -192,8 +196,14 @@ public final class SourceInspection {
 
     private void brokerDone() {
         if (--pendingBrokers == 0) {
-            finish();
-        }
+ List<String> shares = unsupported.keySet().stream().filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE && mirror.config().syncs().groups().matches(group)).toList();
+ if (shares.isEmpty()) { finish(); } else {
+  SourceGroupConfigs.read(source, new Flow(mirror.executor()), shares, Set.of()).thenAccept(found -> {
+   deadLettering.addAll(found.deadLettering());
+   mirror.executor().post(this::finish);
+  });
+ }
+}
     }
 
     private void finish() {
@@ -245,7 +255,7 @@ public final class SourceInspection {
                 new TreeMap<>(unreachable),
                 Map.copyOf(denied),
                 aclsKnown,
-                UnsupportedGroups.notices(unsupported, mirror.config().syncs().groups()),
+                Stream.concat(UnsupportedGroups.notices(source.shares().isEnabled() ? Map.of() : unsupported, mirror.config().syncs().groups()).stream(), UnsupportedGroups.deadLetterQueues(deadLettering).stream()).toList(),
                 withoutCut));
     }
 

@@ -1,4 +1,5 @@
 package io.kagami.mirror.coordinator.push;
+import io.kagami.mirror.core.group.ShareState;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -76,7 +77,7 @@ final class DroppedOffsets {
         // A higher offset would skip the other records that this cluster has there.
         wanted.replaceAll((at, old) -> {
             long common = saved.commonOffsets().get(at.partition());
-            return old.offset() > common ? new Committed(common, -1, "") : old;
+            return old.offset() > common ? new Committed(common, -1, ShareState.isIn(old.metadata()) ? ShareState.at(common).metadata() : "") : ShareState.isIn(old.metadata()) ? new Committed(old.offset(), -1, ShareState.parse(old.offset(), old.metadata()).below(common).metadata()) : old;
         });
         return peers.groups()
                 .offsets(group, before.keySet())
@@ -92,7 +93,7 @@ final class DroppedOffsets {
                             : peers.groups().commit(group, wanted);
                 })
                 .thenRun(() -> wanted.forEach((at, offset) -> {
-                    if (!offset.equals(before.get(at))) {
+                    if (offset.offset() != before.get(at).offset()) {
                         lowered.add(describe(group, at, offset));
                     }
                 }))

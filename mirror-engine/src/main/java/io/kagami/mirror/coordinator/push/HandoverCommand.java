@@ -1,4 +1,5 @@
 package io.kagami.mirror.coordinator.push;
+import java.util.function.Supplier;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -132,13 +133,7 @@ final class HandoverCommand implements Runnable {
                                                     .with("reason", PushPeers.reason(failure))));
                             return null;
                         }))
-                .thenCompose(checked -> refusals.isEmpty() ? groups.missingAcls() : completedFuture(Optional.empty()))
-                .thenAccept(denied -> {
-                    if (denied.isPresent() && !force) {
-                        throw new Halt(denied.get());
-                    }
-                    denied.ifPresent(operation::warn);
-                })
+                .thenCompose(checked -> refuseUnlessForced(groups::missingAcls)).thenCompose(checked -> refuseUnlessForced(groups::otherTypes))
                 .thenCompose(checked -> refusals.isEmpty()
                         ? new TargetAccess(
                                         peers,
@@ -154,7 +149,14 @@ final class HandoverCommand implements Runnable {
                 });
     }
 
-    private CompletableFuture<Void> checkConfigs(PushedTopic topic) {
+    private CompletableFuture<Void> refuseUnlessForced(Supplier<CompletableFuture<Optional<Notice>>> check) {
+ return !refusals.isEmpty() ? completedFuture(null) : check.get().thenAccept(found -> {
+  if (found.isPresent() && !force) { throw new Halt(found.get()); }
+  found.ifPresent(operation::warn);
+ });
+}
+
+private CompletableFuture<Void> checkConfigs(PushedTopic topic) {
         return new HandoverRetention(peers, operation, topic)
                 .checkSizes()
                 .thenCompose(fits -> peers.targetOf(topic))

@@ -1,4 +1,5 @@
 package io.kagami.mirror.core.group;
+import io.kagami.mirror.core.group.GroupRules.There;
 
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -152,7 +153,19 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
         return PREFIX + Base64.getEncoder().withoutPadding().encodeToString(Arrays.copyOf(out.array(), out.position()));
     }
 
-    /** Nothing from this offset on has been delivered. */
+    public There toOffset() { return new There(startOffset, -1, metadata()); }
+
+/** Whether a leader of this cluster has written it, and not a mirror or an operator. */
+public boolean isLocalProgress() { return lastEpoch >= 0; }
+
+/** This state together with what the group has done on another cluster. */
+public ShareState plus(ShareState other) {
+    if (other.startOffset >= endOffset()) { return other; }
+    ShareState all = with(other.startOffset, other.ranges.stream().filter(Range::isDone).toList());
+    return new ShareState(all.startOffset, all.ranges, lastEpoch);
+}
+
+/** Nothing from this offset on has been delivered. */
     public long endOffset() {
         return ranges.isEmpty() ? startOffset : ranges.get(ranges.size() - 1).last() + 1;
     }

@@ -1,4 +1,5 @@
 package io.kagami.mirror.sync.core;
+import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.core.group.GroupRules.There;
 import java.util.ArrayList;
@@ -9,7 +10,7 @@ import java.util.Optional;
 /**
  * The values that one committed offset had on the source in the kept rounds.
  *
- * @param entries not empty; their rounds and their offsets ascend
+ * @param entries not empty; their rounds ascend, and so do their offsets, which only a share group can repeat
  */
 public record OffsetHistory(List<Entry> entries) {
     /** @param round the first whose end offsets were read after the value */
@@ -23,7 +24,12 @@ public record OffsetHistory(List<Entry> entries) {
         return entries.get(entries.size() - 1).value().offset();
     }
 
-    /** Empty if the offset was first read after that round. */
+    /** The metadata counts only for a share group, whose acknowledgements it has. */
+public boolean endsWith(There value) {
+ return latestOffset() == value.offset() && (!ShareState.isIn(value.metadata()) || value.metadata().equals(entries.get(entries.size() - 1).value().metadata()));
+}
+
+/** Empty if the offset was first read after that round. */
     public Optional<There> at(long round) {
         return entries.stream()
                 .filter(entry -> entry.round() <= round)
@@ -45,7 +51,7 @@ public record OffsetHistory(List<Entry> entries) {
         List<Entry> all = new ArrayList<>();
         long from = round;
         for (Entry entry : entries) {
-            if (entry.value().offset() < value.offset()) {
+            if (entry.value().offset() < value.offset() || (entry.value().offset() == value.offset() && ShareState.isIn(value.metadata()))) {
                 all.add(entry);
             } else {
                 from = Math.min(from, entry.round());

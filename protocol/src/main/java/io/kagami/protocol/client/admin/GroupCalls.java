@@ -1,4 +1,6 @@
 package io.kagami.protocol.client.admin;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.UnsupportedApi;
@@ -40,7 +42,8 @@ public final class GroupCalls {
         return describeClassic(groups)
                 .sendTo(coordinator)
                 .thenCompose(found -> describeDead(coordinator, found, GroupCalls::describeConsumer))
-                .thenCompose(found -> describeDead(coordinator, found, GroupCalls::describeStreams));
+                .thenCompose(found -> describeDead(coordinator, found, GroupCalls::describeStreams))
+.thenCompose(found -> describeDead(coordinator, found, GroupCalls::describeShare));
     }
 
     private static CompletableFuture<Map<String, Result<GroupDescription>>> describeDead(
@@ -105,7 +108,7 @@ public final class GroupCalls {
         });
     }
 
-    private static Call<Map<String, Result<GroupDescription>>> describeStreams(List<String> groups) {
+    public static Call<Map<String, Result<GroupDescription>>> describeStreams(List<String> groups) {
         StreamsGroupDescribeRequestData request = new StreamsGroupDescribeRequestData().setGroupIds(groups);
         return Call.of(request, StreamsGroupDescribeResponseData.class, response -> {
             Results<String, GroupDescription> results = new Results<>(groups);
@@ -114,9 +117,16 @@ public final class GroupCalls {
                             row.groupId(),
                             row.errorCode(),
                             row.errorMessage(),
-                            () -> GroupDescription.opaque(
-                                    row.groupState(), row.members().size())));
+                            () -> GroupDescription.of(row)));
             return results.toMap();
         });
     }
+
+public static Call<Map<String, Result<GroupDescription>>> describeShare(List<String> groups) {
+ return Call.of(new ShareGroupDescribeRequestData().setGroupIds(groups), ShareGroupDescribeResponseData.class, response -> {
+  Results<String, GroupDescription> results = new Results<>(groups);
+  response.groups().forEach(row -> results.add(row.groupId(), row.errorCode(), row.errorMessage(), () -> GroupDescription.of(row)));
+  return results.toMap();
+ });
+}
 }

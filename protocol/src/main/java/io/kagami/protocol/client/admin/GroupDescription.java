@@ -1,4 +1,6 @@
 package io.kagami.protocol.client.admin;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -13,7 +15,7 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
  *
  * @param topics empty unless the subscriptions are KNOWN
  */
-public record GroupDescription(String state, int members, Subscriptions subscriptions, Set<String> topics) {
+public record GroupDescription(String state, int members, Subscriptions subscriptions, Set<String> topics, boolean share) {
     /** The state of a group that does not exist. */
     static final String DEAD = "Dead";
 
@@ -63,11 +65,28 @@ public record GroupDescription(String state, int members, Subscriptions subscrip
         return described.with(Subscriptions.KNOWN, topics);
     }
 
-    static GroupDescription opaque(String state, int members) {
-        return new GroupDescription(state, members, Subscriptions.OPAQUE, Set.of());
+    static GroupDescription of(ShareGroupDescribeResponseData.DescribedGroup group) {
+ Set<String> topics = new HashSet<>();
+ group.members().forEach(member -> topics.addAll(member.subscribedTopicNames()));
+ return new GroupDescription(group.groupState(), group.members().size(), Subscriptions.KNOWN, topics, true);
+}
+
+/** A group shows no topology until its topics exist. */
+static GroupDescription of(StreamsGroupDescribeResponseData.DescribedGroup group) {
+ GroupDescription described = opaque(group.groupState(), group.members().size());
+ if (group.topology() == null || group.topology().subtopologies() == null) { return described; }
+ Set<String> topics = new HashSet<>();
+ for (var subtopology : group.topology().subtopologies()) {
+  topics.addAll(subtopology.sourceTopics());
+  subtopology.repartitionSourceTopics().forEach(topic -> topics.add(topic.name())); } return topics.isEmpty() ? described : described.with(Subscriptions.KNOWN, topics);
+}
+
+public boolean exists() { return !state.equals(DEAD); }
+
+static GroupDescription opaque(String state, int members) { return new GroupDescription(state, members, Subscriptions.OPAQUE, Set.of(), false);
     }
 
     private GroupDescription with(Subscriptions shown, Set<String> subscribed) {
-        return new GroupDescription(state, members, shown, subscribed);
+        return new GroupDescription(state, members, shown, subscribed, share);
     }
 }

@@ -53,7 +53,7 @@ class GroupCallsTest {
                         .setGroupId("g")
                         .setGroupState("Stable")
                         .setMembers(List.of(new StreamsGroupDescribeResponseData.Member()))));
-        GroupDescription expected = new GroupDescription("Stable", 1, Subscriptions.OPAQUE, Set.of());
+        GroupDescription expected = new GroupDescription("Stable", 1, Subscriptions.OPAQUE, Set.of(), false);
         assertThat(describe(dead(), consumer(Errors.GROUP_ID_NOT_FOUND), streams)
                         .value())
                 .isEqualTo(expected);

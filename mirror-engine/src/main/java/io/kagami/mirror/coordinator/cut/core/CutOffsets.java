@@ -1,4 +1,5 @@
 package io.kagami.mirror.coordinator.cut.core;
+import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.GroupRules.There;
@@ -178,7 +179,9 @@ final class CutOffsets {
         Map<Integer, Write> offsets = rows.computeIfAbsent(row, any -> new HashMap<>());
         int partition = write.key().at().partition();
         pending.remove(write.key());
-        if (!offsets.containsKey(partition) || offsets.get(partition).logOffset() < write.logOffset()) {
+        // The offsets of share groups have no place in the log, and arrive in order.
+boolean newShareOffset = write.value() != null && ShareState.isIn(write.value().metadata()) && offsets.containsKey(partition) && !write.value().equals(offsets.get(partition).value());
+if (!offsets.containsKey(partition) || offsets.get(partition).logOffset() < write.logOffset() || newShareOffset) {
             size -= sizeOf(offsets.get(partition));
             size += sizeOf(offsets.compute(partition, (any, earlier) -> write.value() == null ? null : write));
             onChanged(row);

@@ -85,7 +85,12 @@ public final class CutTracker {
         offsets.onFetched(group, committed, pending);
     }
 
-    /** The groups for {@link #onRefetched}: those with pending offsets, and transactional ones that may have been hidden from {@link #onFetched}. */
+    /** They count as plain commits. */
+public void onShareOffsets(String group, Map<At, There> read) {
+ read.forEach((at, value) -> offsets.onPlain(new CutOffsets.Write(new CutOffsets.Key(group, at), value, -1)));
+}
+
+/** The groups for {@link #onRefetched}: those with pending offsets, and transactional ones that may have been hidden from {@link #onFetched}. */
     public Set<String> unfetchedGroups() {
         return offsets.unfetched();
     }
