@@ -40,6 +40,7 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import org.apache.kafka.common.config.ConfigException;
 
 /** Builds a {@link BrokerConfig} from individually valid values and checks the constraints between keys. */
 public final class BrokerConfigReader {
@@ -300,7 +301,7 @@ public final class BrokerConfigReader {
         for (GroupKey key : GroupKey.values()) {
             try {
                 settings.value(key, Map.of());
-            } catch (IllegalArgumentException e) {
+            } catch (IllegalArgumentException | ConfigException e) {
                 throw fault(keys.get(key.brokerKey()), e.getMessage());
             }
         }

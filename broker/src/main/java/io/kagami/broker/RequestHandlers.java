@@ -8,10 +8,12 @@ import io.kagami.broker.api.admin.LogDirsHandler;
 import io.kagami.broker.api.admin.MetadataApis;
 import io.kagami.broker.api.admin.MetadataOptions;
 import io.kagami.broker.api.admin.QuorumHandler;
+import io.kagami.broker.api.admin.StreamsTopics;
 import io.kagami.broker.api.coordinators.GroupApis;
 import io.kagami.broker.api.fetch.FetchHandler;
 import io.kagami.broker.api.fetch.OffsetsHandler;
 import io.kagami.broker.api.fetch.RackAwareReader;
+import io.kagami.broker.api.groups.StreamsGroupHandler;
 import io.kagami.broker.api.guard.GuardedApis;
 import io.kagami.broker.api.mirrors.CommandTable;
 import io.kagami.broker.api.mirrors.HungDiskHandler;
@@ -167,6 +169,7 @@ final class RequestHandlers {
         ShardContext shards =
                 new ShardContext(cluster, partitions, calls, node.clocks().wall());
         MetadataOptions metadataOptions = metadataOptions();
+        families.add(new StreamsGroupHandler(groups.groups(), new StreamsTopics(cluster, metadataOptions)).handlers());
         ClusterMetadataPort metadata = new ClusterMetadataPort(
                 cluster,
                 partitions,
@@ -281,7 +284,10 @@ final class RequestHandlers {
     }
 
     private Handler apiVersions() {
-        Handler versions = new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId());
+        Handler versions =
+                new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId(), () -> cluster.image()
+                        .brokers()
+                        .hasFormat8());
         return (request, session) -> versions.handle(request, session)
                 .thenApply(response -> node.network().recognizePeer(request, session, response));
     }

@@ -91,6 +91,8 @@ public final class ApiTable {
         open(rows, 81, "RemoveRaftVoter", 0, 0);
         open(rows, 84, "ReadShareGroupState", 0, 0);
         open(rows, 85, "WriteShareGroupState", 0, 1);
+        open(rows, 88, "StreamsGroupHeartbeat", 0, 1);
+        open(rows, 89, "StreamsGroupDescribe", 0, 1);
         open(rows, 90, "DescribeShareGroupOffsets", 0, 1);
         open(rows, 91, "AlterShareGroupOffsets", 0, 0);
         open(rows, 92, "DeleteShareGroupOffsets", 0, 0);

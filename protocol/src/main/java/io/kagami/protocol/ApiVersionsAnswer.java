@@ -3,6 +3,7 @@ package io.kagami.protocol;
 import io.kagami.protocol.Api.Visibility;
 import java.util.Collections;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
@@ -25,12 +26,36 @@ public final class ApiVersionsAnswer {
     private static final short FROM_ZERO_FROM = 4;
 
     private static final int NO_NODE = -1;
-    /** The features (KIP-584) by name, each with the one level that it is always at. */
+    /** The features (KIP-584) by name, each with its highest level. */
     public static final SortedMap<String, Short> FEATURES = Collections.unmodifiableSortedMap(new TreeMap<>(Map.of(
-            "group.version", (short) 1,
-            "transaction.version", (short) 2)));
+            "group.version",
+            (short) 1,
+            "share.version",
+            (short) 1,
+            "streams.version",
+            (short) 1,
+            "transaction.version",
+            (short) 2)));
+
+    /** An older node could not read the records of these. */
+    private static final Set<String> AFTER_UPGRADE = Set.of("share.version", "streams.version");
 
     private ApiVersionsAnswer() {}
+
+    /**
+     * The level of one of the {@link #FEATURES}.
+     *
+     * @param upgraded whether all nodes have format version 8
+     */
+    public static short level(String feature, boolean upgraded) {
+        return upgraded || !AFTER_UPGRADE.contains(feature) ? FEATURES.get(feature) : 0;
+    }
+
+    /** For a cluster whose nodes are all upgraded. */
+    public static ApiVersionsResponseData build(
+            short version, ApiVersionsRequestData request, String clusterId, int nodeId) {
+        return build(version, request, clusterId, nodeId, true);
+    }
 
     /**
      * Of the features those are reported that say how groups and producers speak: {@code group.version=1} is the consumer protocol
@@ -41,9 +66,10 @@ public final class ApiVersionsAnswer {
      * @param request the body; empty when the version is not ours
      * @param clusterId of this cluster
      * @param nodeId of this broker
+     * @param upgraded see {@link #level}
      */
     public static ApiVersionsResponseData build(
-            short version, ApiVersionsRequestData request, String clusterId, int nodeId) {
+            short version, ApiVersionsRequestData request, String clusterId, int nodeId, boolean upgraded) {
         Api self = ApiTable.find(ApiTable.API_VERSIONS);
         ApiVersionsResponseData answer = new ApiVersionsResponseData();
         if (version < self.min() || version > self.max()) {
@@ -69,12 +95,17 @@ public final class ApiVersionsAnswer {
                             .setMaxVersion((short) 1));
         }
         if (version >= NAMED_FROM) {
-            answer.setFinalizedFeaturesEpoch(0);
-            FEATURES.forEach((name, level) -> answer.finalizedFeatures()
-                    .add(new FinalizedFeatureKey()
-                            .setName(name)
-                            .setMinVersionLevel(level)
-                            .setMaxVersionLevel(level)));
+            // Clients keep the features with the highest epoch.
+            answer.setFinalizedFeaturesEpoch(upgraded ? 1 : 0);
+            FEATURES.forEach((name, level) -> {
+                if (level(name, upgraded) > 0) {
+                    answer.finalizedFeatures()
+                            .add(new FinalizedFeatureKey()
+                                    .setName(name)
+                                    .setMinVersionLevel(level)
+                                    .setMaxVersionLevel(level));
+                }
+            });
         }
         if (version >= FROM_ZERO_FROM) {
             FEATURES.forEach((name, level) -> answer.supportedFeatures()

@@ -5,6 +5,7 @@ import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -14,8 +15,11 @@ public final class ApiVersionsHandler implements Handler {
 
     private final Supplier<String> clusterId;
     private final int nodeId;
+    private final BooleanSupplier upgraded;
 
-    public ApiVersionsHandler(Supplier<String> clusterId, int nodeId) {
+    /** @param upgraded whether all nodes have format version 8 */
+    public ApiVersionsHandler(Supplier<String> clusterId, int nodeId, BooleanSupplier upgraded) {
+        this.upgraded = upgraded;
         this.clusterId = clusterId;
         this.nodeId = nodeId;
     }
@@ -24,6 +28,6 @@ public final class ApiVersionsHandler implements Handler {
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         ApiVersionsRequestData body = (ApiVersionsRequestData) request.body();
         return CompletableFuture.completedFuture(
-                ApiVersionsAnswer.build(request.version(), body, clusterId.get(), nodeId));
+                ApiVersionsAnswer.build(request.version(), body, clusterId.get(), nodeId, upgraded.getAsBoolean()));
     }
 }

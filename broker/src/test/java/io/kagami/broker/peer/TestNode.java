@@ -95,7 +95,7 @@ final class TestNode implements AutoCloseable {
 
     private CompletionStage<ApiMessage> handle(Request request, Session session) {
         if (request.api().key() == ApiTable.API_VERSIONS) {
-            Handler versions = new ApiVersionsHandler(clusterId::get, id);
+            Handler versions = new ApiVersionsHandler(clusterId::get, id, () -> true);
             return versions.handle(request, session)
                     .thenApply(response -> network.recognizePeer(request, session, response));
         }

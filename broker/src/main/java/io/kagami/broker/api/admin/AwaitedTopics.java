@@ -20,6 +20,15 @@ final class AwaitedTopics {
     private volatile Filters filters = new Filters(Long.MIN_VALUE, false, List.of());
 
     boolean contains(ClusterImage image, String name) {
+        return filters(image).forwarding() || isDiscoverable(image, name);
+    }
+
+    /** Whether a running mirror would copy a source topic with this name. */
+    boolean isDiscoverable(ClusterImage image, String name) {
+        return filters(image).selectors().stream().anyMatch(selector -> selector.matches(name));
+    }
+
+    private Filters filters(ClusterImage image) {
         Filters current = filters;
         if (current.index() != image.index()) {
             current = new Filters(
@@ -33,7 +42,7 @@ final class AwaitedTopics {
                             .toList());
             filters = current;
         }
-        return current.forwarding() || current.selectors().stream().anyMatch(selector -> selector.matches(name));
+        return current;
     }
 
     /** A mirror runs until it has topics and all of them are stopped. */

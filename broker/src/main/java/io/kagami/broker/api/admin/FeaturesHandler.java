@@ -5,6 +5,7 @@ import io.kagami.protocol.ApiVersionsAnswer;
 import io.kagami.protocol.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData;
 import org.apache.kafka.common.message.UpdateFeaturesRequestData.FeatureUpdateKey;
 import org.apache.kafka.common.message.UpdateFeaturesResponseData;
@@ -20,8 +21,11 @@ final class FeaturesHandler {
     private static final byte UNSAFE_DOWNGRADE = 3;
 
     private final int nodeId;
+    private final BooleanSupplier upgraded;
 
-    FeaturesHandler(int nodeId) {
+    /** @param upgraded whether all nodes have format version 8 */
+    FeaturesHandler(int nodeId, BooleanSupplier upgraded) {
+        this.upgraded = upgraded;
         this.nodeId = nodeId;
     }
 
@@ -55,11 +59,14 @@ final class FeaturesHandler {
         if (update.maxVersionLevel() < 0) {
             return "A feature version cannot be less than 0.";
         }
-        Short level = ApiVersionsAnswer.FEATURES.get(update.feature());
-        if (level == null) {
+        if (!ApiVersionsAnswer.FEATURES.containsKey(update.feature())) {
             return update.maxVersionLevel() == 0
                     ? "Feature " + update.feature() + " not found."
                     : "Local controller " + nodeId + " does not support this feature.";
+        }
+        short level = ApiVersionsAnswer.level(update.feature(), upgraded.getAsBoolean());
+        if (level == 0 && update.maxVersionLevel() != 0) {
+            return "The feature is enabled automatically once all nodes are upgraded.";
         }
         return update.maxVersionLevel() == level
                 ? null

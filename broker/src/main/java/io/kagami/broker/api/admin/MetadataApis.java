@@ -23,7 +23,8 @@ public final class MetadataApis {
         ConfigHandler configs = new ConfigHandler(cluster, options);
         AlterConfigsHandler alterations = new AlterConfigsHandler(cluster, options, admission);
         ReassignmentsHandler reassignments = new ReassignmentsHandler(cluster);
-        FeaturesHandler features = new FeaturesHandler(cluster.nodeId());
+        FeaturesHandler features = new FeaturesHandler(
+                cluster.nodeId(), () -> cluster.image().brokers().hasFormat8());
 
         return Map.ofEntries(
                 Map.entry(ApiKeys.METADATA.id, metadata::metadata),

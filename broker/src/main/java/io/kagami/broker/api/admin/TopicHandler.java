@@ -59,7 +59,10 @@ final class TopicHandler {
     }
 
     CompletionStage<ApiMessage> create(Request request, Session session) {
-        CreateTopicsRequestData body = (CreateTopicsRequestData) request.body();
+        return create((CreateTopicsRequestData) request.body()).thenApply(response -> response);
+    }
+
+    CompletionStage<CreateTopicsResponseData> create(CreateTopicsRequestData body) {
         CreateTopicsResponseData answer = new CreateTopicsResponseData();
         Set<String> duplicates = new HashSet<>();
         Set<String> seen = new HashSet<>();

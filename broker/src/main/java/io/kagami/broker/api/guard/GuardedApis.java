@@ -82,6 +82,8 @@ public final class GuardedApis implements Handler {
             case LEAVE_GROUP -> Guard.single(READ, GROUP, LeaveGroupRequestData.class, LeaveGroupRequestData::groupId);
             case CONSUMER_GROUP_HEARTBEAT -> GroupGuards::consumerHeartbeat;
             case CONSUMER_GROUP_DESCRIBE -> GroupGuards::describeConsumerGroups;
+            case STREAMS_GROUP_HEARTBEAT -> StreamsGuards::heartbeat;
+            case STREAMS_GROUP_DESCRIBE -> StreamsGuards::describe;
             case SHARE_GROUP_HEARTBEAT -> ShareGuards::heartbeat;
             case SHARE_GROUP_DESCRIBE -> ShareGuards::describe;
             case SHARE_FETCH -> ShareGuards::fetch;

@@ -72,6 +72,16 @@ final class ByteReader {
         return new Uuid(int64(), int64());
     }
 
+    /** A second reader at the same position. */
+    ByteReader fork() {
+        return new ByteReader(in);
+    }
+
+    /** Consumes the remaining bytes. */
+    ByteBuffer rest() {
+        return ByteBuffer.wrap(raw(left()));
+    }
+
     /** Reads all tagged fields; the content of the one asked for, or null. */
     ByteReader tag(int wanted) {
         ByteReader found = null;

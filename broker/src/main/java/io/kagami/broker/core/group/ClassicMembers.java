@@ -1,12 +1,12 @@
 package io.kagami.broker.core.group;
 
-import io.kagami.broker.core.group.ConsumerGroup.Seat;
 import io.kagami.broker.core.group.ConsumerGroupRecord.ClassicSide;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Holding;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Step;
 import io.kagami.broker.core.group.Deadlines.Kind;
 import io.kagami.broker.core.group.Member.Protocol;
+import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -95,8 +95,8 @@ final class ClassicMembers {
             throw new GroupRefusal(Errors.MEMBER_ID_REQUIRED, "");
         }
         ConsumerProtocolSubscription wants = subscription(protocols);
-        GroupDraft draft = new GroupDraft(group);
-        Seat old = group.staticMember(instanceId);
+        ConsumerDraft draft = new ConsumerDraft(group);
+        Seat<Membership, Uuid> old = group.staticMember(instanceId);
         if (old != null && unknown) {
             draft.replace(old, memberId);
         } else if (instanceId != null && !unknown) {
@@ -124,7 +124,7 @@ final class ClassicMembers {
         if (old != null && unknown) {
             groups.forgetTimers(group, old);
         }
-        Seat seat = draft.group().member(memberId);
+        Seat<Membership, Uuid> seat = draft.group().member(memberId);
         deadlines.cancel(ConsumerGroups.key(group, Kind.CLASSIC_JOIN, seat));
         deadlines.set(ConsumerGroups.key(group, Kind.CLASSIC_SYNC, seat), out.nowMs + profile.rebalanceTimeoutMs());
         groups.heard(group, seat, out.nowMs);
@@ -152,8 +152,9 @@ final class ClassicMembers {
                         .anyMatch(own -> own.name().equals(offered.name()))));
     }
 
-    private static Seat seat(ConsumerGroup group, String memberId, String instanceId, int generation) {
-        Seat seat = instanceId == null ? group.member(memberId) : group.staticMember(instanceId);
+    private static Seat<Membership, Uuid> seat(
+            ConsumerGroup group, String memberId, String instanceId, int generation) {
+        Seat<Membership, Uuid> seat = instanceId == null ? group.member(memberId) : group.staticMember(instanceId);
         if (instanceId != null) {
             ConsumerGroups.checkInstance(seat, memberId, instanceId);
         }
@@ -173,7 +174,8 @@ final class ClassicMembers {
     }
 
     private SyncGroupResponseData sync(ConsumerGroup group, SyncGroupRequestData request, Outcome.Builder out) {
-        Seat seat = seat(group, request.memberId(), request.groupInstanceId(), request.generationId());
+        Seat<Membership, Uuid> seat =
+                seat(group, request.memberId(), request.groupInstanceId(), request.generationId());
         Protocol protocol = seat.profile().classic().protocols().get(0);
         if (!ClassicGroup.CONSUMER_TYPE.equals(
                         Objects.requireNonNullElse(request.protocolType(), ClassicGroup.CONSUMER_TYPE))
@@ -194,7 +196,7 @@ final class ClassicMembers {
     }
 
     /** It has one rebalance timeout to come for its next assignment. */
-    private void mustJoin(ConsumerGroup group, Seat seat, long nowMs) {
+    private void mustJoin(ConsumerGroup group, Seat<Membership, Uuid> seat, long nowMs) {
         deadlines.setIfAbsent(
                 ConsumerGroups.key(group, Kind.CLASSIC_JOIN, seat),
                 nowMs + seat.profile().rebalanceTimeoutMs());
@@ -210,19 +212,20 @@ final class ClassicMembers {
     }
 
     private HeartbeatResponseData heartbeat(ConsumerGroup group, HeartbeatRequestData request, Outcome.Builder out) {
-        Seat seat = seat(group, request.memberId(), request.groupInstanceId(), request.generationId());
+        Seat<Membership, Uuid> seat =
+                seat(group, request.memberId(), request.groupInstanceId(), request.generationId());
         groups.heard(group, seat, out.nowMs);
-        GroupDraft draft = new GroupDraft(group);
+        ConsumerDraft draft = new ConsumerDraft(group);
         if (rules.admissionChanged(group)) {
             draft.raise(rules.hash(group));
         }
         rules.assign(draft, out.nowMs); // maybe nobody else is left who would cause it
         if (!groups.hasRoom(draft, true)) {
-            draft = new GroupDraft(group);
+            draft = new ConsumerDraft(group);
         } else if (!draft.records().isEmpty()) {
             groups.commit(draft, out, "a new assignment is due");
         }
-        Holding holding = seat.holding();
+        Holding<Uuid> holding = seat.holding();
         boolean next = holding.epoch() < draft.group().targetEpoch()
                 || holding.step() == Step.UNREVOKED
                 || (holding.step() == Step.UNRELEASED && !waits(group, seat));
@@ -233,7 +236,7 @@ final class ClassicMembers {
     }
 
     /** Whether others still have something that it shall get: joining now would bring less than all. */
-    private static boolean waits(ConsumerGroup group, Seat seat) {
+    private static boolean waits(ConsumerGroup group, Seat<Membership, Uuid> seat) {
         return group.target(seat.memberId()).entrySet().stream().anyMatch(topic -> topic.getValue().stream()
                 .anyMatch(partition -> group.heldByAnother(seat.memberId(), topic.getKey(), partition)));
     }
@@ -256,7 +259,7 @@ final class ClassicMembers {
                             .setErrorCode(error.code()));
         }
         if (!gone.isEmpty()) {
-            groups.remove(new GroupDraft(group), gone, "members leave", out);
+            groups.remove(new ConsumerDraft(group), gone, "members leave", out);
         }
         return out.reply(token, reply).build();
     }
@@ -269,7 +272,7 @@ final class ClassicMembers {
             }
             return who.memberId();
         }
-        Seat seat = group.staticMember(who.groupInstanceId());
+        Seat<Membership, Uuid> seat = group.staticMember(who.groupInstanceId());
         String expected = who.memberId().isEmpty() && seat != null ? seat.memberId() : who.memberId();
         ConsumerGroups.checkInstance(seat, expected, who.groupInstanceId());
         return seat.memberId();

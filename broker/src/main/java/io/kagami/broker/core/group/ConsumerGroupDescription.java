@@ -1,7 +1,8 @@
 package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.group.ConsumerGroup.Seat;
+import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
+import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -38,7 +39,7 @@ final class ConsumerGroupDescription {
         return described;
     }
 
-    private Member member(ConsumerGroup group, Seat seat) {
+    private Member member(ConsumerGroup group, Seat<Membership, Uuid> seat) {
         Map<Uuid, Set<Integer>> has = new TreeMap<>();
         for (Map<Uuid, Map<Integer, Integer>> part :
                 List.of(seat.holding().assigned(), seat.holding().revoking())) {

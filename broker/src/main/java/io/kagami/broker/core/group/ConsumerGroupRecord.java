@@ -24,7 +24,7 @@ public sealed interface ConsumerGroupRecord extends GroupRecord {
     record Target(String groupId, String memberId, Map<Uuid, Set<Integer>> value) implements ConsumerGroupRecord {}
 
     /** What a member has now. */
-    record Current(String groupId, String memberId, Holding value) implements ConsumerGroupRecord {}
+    record Current(String groupId, String memberId, Holding<Uuid> value) implements ConsumerGroupRecord {}
 
     /** Topics that a regular expression stands for. */
     record Regex(String groupId, String regex, Matches value) implements ConsumerGroupRecord {}
@@ -53,7 +53,13 @@ public sealed interface ConsumerGroupRecord extends GroupRecord {
             String regex,
             int rebalanceTimeoutMs,
             String assignor,
-            ClassicSide classic) {
+            ClassicSide classic)
+            implements MemberProfile {
+        @Override
+        public boolean isClassic() {
+            return classic != null;
+        }
+
         boolean hasRegex() {
             return regex != null && !regex.isEmpty();
         }
@@ -65,24 +71,40 @@ public sealed interface ConsumerGroupRecord extends GroupRecord {
     /**
      * Where a member stands on its way to the target.
      *
+     * @param <K> what has partitions: a topic, or the tasks of a subtopology in one role
      * @param epoch 0 before its first assignment, {@link #AWAY} for a static member that will come back
      * @param previousEpoch the one before: the member may not have heard of the new one
      * @param assigned partitions by topic, each with the epoch at which the member got it
      * @param revoking the same of those that it must give up first
      */
-    record Holding(
+    record Holding<K>(
             int epoch,
             int previousEpoch,
             Step step,
-            Map<Uuid, Map<Integer, Integer>> assigned,
-            Map<Uuid, Map<Integer, Integer>> revoking) {
+            Map<K, Map<Integer, Integer>> assigned,
+            Map<K, Map<Integer, Integer>> revoking) {
         /** Epoch of a static member that has left for a while. */
         static final int AWAY = -2;
 
-        static final Holding NONE = new Holding(0, -1, Step.STABLE, Map.of(), Map.of());
+        static <K> Holding<K> none() {
+            return new Holding<>(0, -1, Step.STABLE, Map.of(), Map.of());
+        }
 
-        Holding with(int newEpoch, int newPreviousEpoch) {
-            return new Holding(newEpoch, newPreviousEpoch, step, assigned, revoking);
+        Holding<K> with(int newEpoch, int newPreviousEpoch) {
+            return new Holding<>(newEpoch, newPreviousEpoch, step, assigned, revoking);
+        }
+
+        /** The epoch at which the member got the partition; above all others if it does not have it. */
+        int since(K key, int partition) {
+            Integer epochOfAssigned = assigned.getOrDefault(key, Map.of()).get(partition);
+            return epochOfAssigned != null
+                    ? epochOfAssigned
+                    : revoking.getOrDefault(key, Map.of()).getOrDefault(partition, Integer.MAX_VALUE);
+        }
+
+        /** Whether the member has the partition, or has not yet given it up. */
+        boolean has(K key, int partition) {
+            return since(key, partition) != Integer.MAX_VALUE;
         }
 
         boolean reconciledTo(int targetEpoch) {

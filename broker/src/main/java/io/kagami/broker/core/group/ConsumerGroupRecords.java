@@ -107,7 +107,7 @@ final class ConsumerGroupRecords {
             return out.uvarint(0).toArray();
         }
         if (record instanceof Current current && current.value() != null) {
-            Holding holding = current.value();
+            Holding<Uuid> holding = current.value();
             out.int32(holding.epoch())
                     .int32(holding.previousEpoch())
                     .int8(holding.step().code());
@@ -126,7 +126,7 @@ final class ConsumerGroupRecords {
     }
 
     /** A last tagged number, left out when it is 0. */
-    private static byte[] tagged(ByteWriter out, long number) {
+    static byte[] tagged(ByteWriter out, long number) {
         return number == 0
                 ? out.uvarint(0).toArray()
                 : out.uvarint(1).uvarint(0).uvarint(Long.BYTES).int64(number).toArray();
@@ -162,20 +162,22 @@ final class ConsumerGroupRecords {
         values.forEach(out::compactString);
     }
 
-    private static void numbers(ByteWriter out, Collection<Integer> values) {
+    static void numbers(ByteWriter out, Collection<Integer> values) {
         out.uvarint(values.size() + 1);
         values.forEach(out::int32);
     }
 
     private static void held(ByteWriter out, Map<Uuid, Map<Integer, Integer>> topics) {
         out.uvarint(topics.size() + 1);
-        topics.forEach((topic, partitions) -> {
-            numbers(out.uuid(topic), partitions.keySet());
-            ByteWriter epochs = new ByteWriter();
-            numbers(epochs, partitions.values());
-            byte[] bytes = epochs.toArray();
-            out.uvarint(1).uvarint(0).uvarint(bytes.length).raw(bytes);
-        });
+        topics.forEach((topic, partitions) -> partitionsWithEpochs(out.uuid(topic), partitions));
+    }
+
+    static void partitionsWithEpochs(ByteWriter out, Map<Integer, Integer> partitions) {
+        numbers(out, partitions.keySet());
+        ByteWriter epochs = new ByteWriter();
+        numbers(epochs, partitions.values());
+        byte[] bytes = epochs.toArray();
+        out.uvarint(1).uvarint(0).uvarint(bytes.length).raw(bytes);
     }
 
     /** Empty when the kind is not one of these; {@code value} is null for a tombstone. */
@@ -209,7 +211,7 @@ final class ConsumerGroupRecords {
         return new GroupEpoch(in.int32(), taggedNumber(in));
     }
 
-    private static TargetStamp stamp(ByteReader in) {
+    static TargetStamp stamp(ByteReader in) {
         version(in);
         return new TargetStamp(in.int32(), taggedNumber(in));
     }
@@ -262,7 +264,7 @@ final class ConsumerGroupRecords {
         return values;
     }
 
-    private static List<Integer> numbers(ByteReader in) {
+    static List<Integer> numbers(ByteReader in) {
         int count = in.count(true, INT_BYTES);
         List<Integer> values = new ArrayList<>(count);
         for (int i = 0; i < count; i++) {
@@ -282,30 +284,33 @@ final class ConsumerGroupRecords {
         return topics;
     }
 
-    private static Holding holding(ByteReader in) {
+    private static Holding<Uuid> holding(ByteReader in) {
         version(in);
         int epoch = in.int32();
         int previousEpoch = in.int32();
         Step step = Step.of(in.int8());
-        return new Holding(epoch, previousEpoch, step, held(in, epoch), held(in, epoch));
+        return new Holding<>(epoch, previousEpoch, step, held(in, epoch), held(in, epoch));
     }
 
-    /** Without epochs, as Kafka before 4.3 wrote it, the member's own is the safe answer. */
     private static Map<Uuid, Map<Integer, Integer>> held(ByteReader in, int memberEpoch) {
         int count = in.count(true, TOPIC_BYTES_MIN);
         Map<Uuid, Map<Integer, Integer>> topics = new TreeMap<>();
         for (int i = 0; i < count; i++) {
-            Uuid topic = in.uuid();
-            List<Integer> partitions = numbers(in);
-            ByteReader tag = in.tag(0);
-            List<Integer> epochs = tag == null || tag.peek() == 0 ? List.of() : numbers(tag);
-            Map<Integer, Integer> byPartition = new TreeMap<>();
-            for (int p = 0; p < partitions.size(); p++) {
-                byPartition.put(partitions.get(p), p < epochs.size() ? epochs.get(p) : memberEpoch);
-            }
-            topics.put(topic, byPartition);
+            topics.put(in.uuid(), partitionsWithEpochs(in, memberEpoch));
         }
         return topics;
+    }
+
+    /** Without epochs, as Kafka before 4.3 wrote it, the member's own is the safe answer. */
+    static Map<Integer, Integer> partitionsWithEpochs(ByteReader in, int memberEpoch) {
+        List<Integer> partitions = numbers(in);
+        ByteReader tag = in.tag(0);
+        List<Integer> epochs = tag == null || tag.peek() == 0 ? List.of() : numbers(tag);
+        Map<Integer, Integer> byPartition = new TreeMap<>();
+        for (int p = 0; p < partitions.size(); p++) {
+            byPartition.put(partitions.get(p), p < epochs.size() ? epochs.get(p) : memberEpoch);
+        }
+        return byPartition;
     }
 
     private static Matches matches(ByteReader in) {

@@ -6,7 +6,6 @@ import io.kagami.broker.core.cluster.AclTable;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.StoredGroupConfigs;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.group.ConsumerGroup.Seat;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Holding;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Matches;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
@@ -14,6 +13,7 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Profile;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Regex;
 import io.kagami.broker.core.group.ConsumerGroupRecord.TargetEpoch;
 import io.kagami.broker.core.group.ConsumerGroupRecord.TargetStamp;
+import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import io.kagami.broker.core.group.assign.Assignor;
 import io.kagami.broker.core.group.assign.Assignor.Subscriber;
 import io.kagami.log.core.Pause;
@@ -36,7 +36,7 @@ import org.apache.kafka.common.protocol.Errors;
 
 /**
  * The three steps of a consumer group, whoever asks for them: what a member wants raises the group's epoch, a new epoch leads to a new
- * target, and each member is led to its target. All of it happens in a {@link GroupDraft}.
+ * target, and each member is led to its target. All of it happens in a {@link ConsumerDraft}.
  */
 final class ConsumerRules {
     /** The parser's message quotes the expression. */
@@ -104,8 +104,12 @@ final class ConsumerRules {
      * @return whether the member reads other topics than before
      */
     boolean update(
-            GroupDraft draft, String memberId, Membership next, Optional<Predicate<String>> visibleTopics, long nowMs) {
-        Seat before = draft.group().member(memberId);
+            ConsumerDraft draft,
+            String memberId,
+            Membership next,
+            Optional<Predicate<String>> visibleTopics,
+            long nowMs) {
+        Seat<Membership, Uuid> before = draft.group().member(memberId);
         String assignorBefore = draft.group().assignor(defaultAssignor());
         NavigableSet<String> topicsBefore =
                 before == null ? new TreeSet<>() : before.profile().topics();
@@ -176,7 +180,7 @@ final class ConsumerRules {
     }
 
     /** Looks for the topics of the regular expressions where that may bring something new; whether it did. */
-    private boolean resolve(GroupDraft draft, boolean compare, Predicate<String> visibleTopics, long nowMs) {
+    private boolean resolve(ConsumerDraft draft, boolean compare, Predicate<String> visibleTopics, long nowMs) {
         String groupId = draft.group().groupId();
         Set<String> wanted = draft.group().wantedRegexes();
         dropRegexes(draft, wanted);
@@ -200,7 +204,7 @@ final class ConsumerRules {
         return other;
     }
 
-    private static void dropRegexes(GroupDraft draft, Set<String> wanted) {
+    private static void dropRegexes(ConsumerDraft draft, Set<String> wanted) {
         for (String regex : List.copyOf(draft.group().regexes().keySet())) {
             if (!wanted.contains(regex)) {
                 draft.write(new Regex(draft.group().groupId(), regex, null));
@@ -209,7 +213,10 @@ final class ConsumerRules {
     }
 
     int heartbeatMs(ConsumerGroup group) {
-        int configured = limits.heartbeatMs(ownSettings(group.groupId()));
+        return heartbeatMs(group, limits.heartbeatMs(ownSettings(group.groupId())));
+    }
+
+    int heartbeatMs(Subscribers group, int configured) {
         return group.isRunning() && admissions.admittedBy(group.groupId()).isEmpty()
                 ? configured
                 : Math.min(configured, FORWARDED_HEARTBEAT_MS);
@@ -220,8 +227,8 @@ final class ConsumerRules {
         return group.isRunning() == admissions.mustWait(group);
     }
 
-    long hash(ConsumerGroup group) {
-        return admissions.mustWait(group) ? ConsumerGroup.WITHHELD : hash(group.topics());
+    long hash(ReconciledGroup<?, ?> group) {
+        return admissions.mustWait(group) ? ReconciledGroup.WITHHELD : hash(group.topics());
     }
 
     /** FNV-1a over names, ids and partition counts; 0 when none of the topics exists. */
@@ -243,18 +250,15 @@ final class ConsumerRules {
     }
 
     /** Makes new targets when the group's epoch asks for it and the last ones are old enough. */
-    void assign(GroupDraft draft, long nowMs) {
+    void assign(ConsumerDraft draft, long nowMs) {
         ConsumerGroup group = draft.group();
         int interval = limits.assignmentIntervalMs(ownSettings(group.groupId()));
-        boolean tooSoon = group.isRunning()
-                && group.targetAtMs() != 0
-                && !Pause.of(group.targetAtMs(), interval).isOver(nowMs);
-        if (group.targetEpoch() >= group.epoch() || tooSoon) {
+        if (!group.needsTargets(interval, nowMs)) {
             return;
         }
         List<Subscriber> subscribers = new ArrayList<>();
         Map<Uuid, Integer> partitions = new HashMap<>();
-        for (Seat seat : group.members()) {
+        for (Seat<Membership, Uuid> seat : group.members()) {
             Set<Uuid> topics = new HashSet<>();
             for (String name : group.topicsOf(seat.profile())) {
                 TopicImage topic = image.topics().get(name);
@@ -284,9 +288,9 @@ final class ConsumerRules {
      * @param narrowed see {@link Reconciler.Goal}
      * @param owned see {@link Reconciler}
      */
-    void reconcile(GroupDraft draft, String memberId, boolean narrowed, Map<Uuid, Set<Integer>> owned) {
+    void reconcile(ConsumerDraft draft, String memberId, boolean narrowed, Map<Uuid, Set<Integer>> owned) {
         ConsumerGroup group = draft.group();
-        Seat seat = group.member(memberId);
+        Seat<Membership, Uuid> seat = group.member(memberId);
         if (seat.holding().reconciledTo(group.targetEpoch()) && !narrowed) {
             return;
         }
@@ -297,8 +301,9 @@ final class ConsumerRules {
                 topics.add(topic.id());
             }
         }
-        Reconciler.Goal goal = new Reconciler.Goal(group.targetEpoch(), group.target(memberId), topics, narrowed);
-        Holding next = new Reconciler(
+        Reconciler.Goal<Uuid> goal =
+                new Reconciler.Goal<>(group.targetEpoch(), group.target(memberId), topics, narrowed);
+        Holding<Uuid> next = new Reconciler<>(
                         goal, (topic, partition) -> group.heldByAnother(memberId, topic, partition), owned)
                 .next(seat.holding());
         if (!next.equals(seat.holding())) {
@@ -307,7 +312,7 @@ final class ConsumerRules {
     }
 
     /** Takes members out, for good; the others get what they had. */
-    void remove(GroupDraft draft, Set<String> memberIds) {
+    void remove(ConsumerDraft draft, Set<String> memberIds) {
         memberIds.forEach(draft::remove);
         dropRegexes(draft, draft.group().wantedRegexes());
         draft.raise(hash(draft.group()));

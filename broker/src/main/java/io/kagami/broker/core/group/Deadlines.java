@@ -18,7 +18,9 @@ final class Deadlines {
         SESSION,
         /** An id was handed out and nobody joined with it. */
         PENDING,
-        /** A member of a consumer group was not heard of. */
+        /** A streams group has waited for further members before its first assignment. */
+        INITIAL_DELAY,
+        /** A member of a consumer group or a streams group was not heard of. */
         MEMBER,
         /** A member of a share group was not heard of. */
         SHARE_MEMBER,
@@ -55,6 +57,10 @@ final class Deadlines {
         if (!times.containsKey(key)) {
             set(key, atMs);
         }
+    }
+
+    boolean has(Key key) {
+        return times.containsKey(key);
     }
 
     void cancel(Key key) {

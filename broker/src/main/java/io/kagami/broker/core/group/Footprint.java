@@ -9,12 +9,17 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.Member.Protocol;
 import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
+import io.kagami.broker.core.group.StreamsGroupRecord.StreamsMember;
 import io.kagami.protocol.LongNames;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.apache.kafka.common.Uuid;
+import java.util.function.ToIntFunction;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.CopartitionGroup;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskOffset;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
 
 /**
  * Estimates the bytes of heap that the parts of a group take, with their map entries and timers. An absent part is null and takes none. The minimums
@@ -87,24 +92,66 @@ final class Footprint {
                 : MEMBER + id(memberId) + text(value.clientId()) + text(value.rackId()) + names(value.topics());
     }
 
-    static long holding(Holding holding) {
+    static long holding(Holding<?> holding) {
+        return holding == null
+                ? 0
+                : partitions(holding.assigned(), Map::size) + partitions(holding.revoking(), Map::size);
+    }
+
+    static long target(Map<?, Set<Integer>> target) {
+        return target == null ? 0 : partitions(target, Set::size);
+    }
+
+    private static <V> long partitions(Map<?, V> byKey, ToIntFunction<V> count) {
         long bytes = 0;
-        if (holding != null) {
-            for (Map<Uuid, Map<Integer, Integer>> topics : List.of(holding.assigned(), holding.revoking())) {
-                for (Map<Integer, Integer> partitions : topics.values()) {
-                    bytes += TOPIC + PARTITION * partitions.size();
-                }
+        for (Map.Entry<?, V> entry : byKey.entrySet()) {
+            bytes += TOPIC + PARTITION * count.applyAsInt(entry.getValue());
+            if (entry.getKey() instanceof TaskKey key) {
+                bytes += NAME + text(key.subtopology());
             }
         }
         return bytes;
     }
 
-    static long target(Map<Uuid, Set<Integer>> target) {
-        return target == null
-                ? 0
-                : target.values().stream()
-                        .mapToLong(partitions -> TOPIC + PARTITION * partitions.size())
+    static long streamsMember(String memberId, StreamsMember member) {
+        return MEMBER
+                + id(memberId)
+                + id(member.instanceId())
+                + text(member.clientId())
+                + text(member.rackId())
+                + text(member.processId())
+                + (member.endpoint() == null ? 0 : NAME + text(member.endpoint().host()))
+                + names(member.tags().keySet())
+                + names(member.tags().values());
+    }
+
+    static long topology(StreamsTopology topology) {
+        long bytes = 0;
+        for (Subtopology each : topology.subtopologies()) {
+            bytes += 3 * TOPIC
+                    + text(each.subtopologyId())
+                    + names(each.sourceTopics())
+                    + names(each.repartitionSinkTopics());
+            for (TopicInfo topic : StreamsTopology.internalTopics(each)) {
+                bytes += TOPIC + text(topic.name());
+                bytes += topic.topicConfigs().stream()
+                        .mapToLong(config -> TOPIC + text(config.key()) + text(config.value()))
                         .sum();
+            }
+            for (CopartitionGroup group : each.copartitionGroups()) {
+                bytes += 2 * TOPIC
+                        + PARTITION
+                                * (group.sourceTopics().size()
+                                        + group.repartitionSourceTopics().size());
+            }
+        }
+        return bytes;
+    }
+
+    static long taskOffsets(List<TaskOffset> offsets) {
+        return offsets.stream()
+                .mapToLong(each -> 2 * NAME + text(each.subtopologyId()))
+                .sum();
     }
 
     static long regex(String regex, Matches matches) {

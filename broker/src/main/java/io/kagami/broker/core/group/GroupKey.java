@@ -61,11 +61,41 @@ public enum GroupKey {
             ConfigDef.Type.STRING,
             "read_uncommitted",
             ValidString.in("read_committed", "read_uncommitted"),
-            "Whether a share group skips the records of aborted transactions.");
+            "Whether a share group skips the records of aborted transactions."),
+    STREAMS_SESSION(
+            "streams.session.timeout.ms",
+            new Span(45_000, 45_000, 60_000),
+            "Time without a heartbeat after which a member is removed from the streams group."),
+    STREAMS_HEARTBEAT(
+            "streams.heartbeat.interval.ms",
+            new Span(5_000, 5_000, 15_000),
+            "Interval between the heartbeats of a member of the streams group."),
+    STREAMS_ASSIGNMENT_INTERVAL(
+            "streams.assignment.interval.ms",
+            new Span(1_000, 0, 15_000),
+            "Minimum time between two computations of the task assignment."),
+    STREAMS_INITIAL_DELAY(
+            "streams.initial.rebalance.delay.ms",
+            new Span(3_000, 0, Integer.MAX_VALUE),
+            "Time for which an empty streams group waits for further members before it assigns tasks."),
+    STREAMS_STANDBYS(
+            "streams.num.standby.replicas", new Span(0, 0, 2), "Number of standby tasks for each task with state."),
+    STREAMS_RACK_TAGS(
+            "streams.rack.aware.assignment.tags",
+            ConfigDef.Type.LIST,
+            "",
+            ConfigDef.ValidList.anyNonDuplicateValues(true, false),
+            "Client tags that every member should have. As in Kafka, the assignor does not use them."),
+    STREAMS_ASSIGNOR(
+            "streams.assignor.name",
+            ConfigDef.Type.STRING,
+            TaskAssignment.NAME,
+            ValidString.in(TaskAssignment.NAME),
+            "The task assignor. Only sticky exists.");
 
     /** Each heartbeat interval, and the session timeout that it must be below. */
-    public static final Map<GroupKey, GroupKey> SESSIONS_BY_HEARTBEAT =
-            Map.of(CONSUMER_HEARTBEAT, CONSUMER_SESSION, SHARE_HEARTBEAT, SHARE_SESSION);
+    public static final Map<GroupKey, GroupKey> SESSIONS_BY_HEARTBEAT = Map.of(
+            CONSUMER_HEARTBEAT, CONSUMER_SESSION, SHARE_HEARTBEAT, SHARE_SESSION, STREAMS_HEARTBEAT, STREAMS_SESSION);
 
     private final String key;
     private final ConfigDef.Type type;
@@ -130,7 +160,9 @@ public enum GroupKey {
     }
 
     public String maxKey() {
-        return "group." + key.replaceFirst("\\.", ".max.");
+        return this == STREAMS_STANDBYS
+                ? "group.streams.max.standby.replicas"
+                : "group." + key.replaceFirst("\\.", ".max.");
     }
 
     /** @throws ConfigException if the value is invalid, apart from the broker's bounds */
@@ -138,5 +170,10 @@ public enum GroupKey {
         Object parsed = ConfigDef.parseType(key, value, type);
         validator.ensureValid(key, parsed);
         return parsed;
+    }
+
+    /** The value as Kafka prints it. */
+    public String normalized(String value) {
+        return ConfigDef.convertToString(parse(value), type);
     }
 }

@@ -4,7 +4,7 @@ import java.util.List;
 
 /** What the log of a shard holds. A null value is a tombstone. */
 public sealed interface GroupRecord
-        permits GroupRecord.Offset, GroupRecord.Metadata, ConsumerGroupRecord, ShareGroupRecord {
+        permits GroupRecord.Offset, GroupRecord.Metadata, ConsumerGroupRecord, ShareGroupRecord, StreamsGroupRecord {
     String groupId();
 
     /** A committed offset. */

@@ -26,7 +26,7 @@ import java.util.Optional;
  * </pre>
  *
  * Written: version 3, and version 1 for an offset with an explicit expiry (its epoch is lost, as in Kafka). Read: all. Those of
- * consumer groups are in {@link ConsumerGroupRecords}, those of share groups in {@link ShareGroupRecords}; other key versions belong to newer kinds of groups and are passed over.
+ * consumer groups are in {@link ConsumerGroupRecords}, those of share groups in {@link ShareGroupRecords}, those of streams groups in {@link StreamsGroupRecords}; other key versions belong to newer kinds of groups and are passed over.
  */
 public final class GroupRecords {
     private static final short OFFSET_KEY = 1;
@@ -50,6 +50,9 @@ public final class GroupRecords {
         if (record instanceof ShareGroupRecord share) {
             return ShareGroupRecords.key(share);
         }
+        if (record instanceof StreamsGroupRecord streams) {
+            return StreamsGroupRecords.key(streams);
+        }
         return new ByteWriter().int16(GROUP_KEY).string(record.groupId()).toArray();
     }
 
@@ -69,6 +72,9 @@ public final class GroupRecords {
         }
         if (record instanceof ShareGroupRecord share) {
             return ShareGroupRecords.value(share);
+        }
+        if (record instanceof StreamsGroupRecord streams) {
+            return StreamsGroupRecords.value(streams);
         }
         return ConsumerGroupRecords.value((ConsumerGroupRecord) record);
     }
@@ -95,7 +101,8 @@ public final class GroupRecords {
         }
         ByteReader content = value == null ? null : new ByteReader(value);
         return ConsumerGroupRecords.decode(version, in, content)
-                .or(() -> ShareGroupRecords.decode(version, in, content));
+                .or(() -> ShareGroupRecords.decode(version, in, content))
+                .or(() -> StreamsGroupRecords.decode(version, in, content));
     }
 
     private static byte[] commit(Commit commit) {

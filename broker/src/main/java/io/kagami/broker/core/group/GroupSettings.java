@@ -1,6 +1,7 @@
 package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.ConsumerLimits.Span;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -28,13 +29,22 @@ public record GroupSettings(Map<String, String> broker) {
     /** The value in effect for a group with these overrides. A number is clamped to the broker's bounds. */
     public String value(GroupKey key, Map<String, String> overrides) {
         return key.span() == null
-                ? key.parse(overrides.getOrDefault(key.key(), key.defaultValue()))
-                        .toString()
+                ? key.normalized(
+                        overrides.getOrDefault(key.key(), broker.getOrDefault(key.brokerKey(), key.defaultValue())))
                 : Integer.toString(number(key, overrides));
     }
 
     public int number(GroupKey key, Map<String, String> overrides) {
         return span(key).of(overrides.get(key.key()));
+    }
+
+    List<String> list(GroupKey key, Map<String, String> overrides) {
+        String value = value(key, overrides);
+        return value.isEmpty() ? List.of() : List.of(value.split(","));
+    }
+
+    public int streamsMembersMax() {
+        return brokerNumber("group.streams.max.size", Integer.MAX_VALUE);
     }
 
     public int shareMembersMax() {

@@ -25,6 +25,7 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.DescribeGroupsResponseData.DescribedGroup;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -40,6 +41,9 @@ import org.apache.kafka.common.message.OffsetFetchRequestData.OffsetFetchRequest
 import org.apache.kafka.common.message.OffsetFetchResponseData.OffsetFetchResponseGroup;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -48,7 +52,7 @@ import org.apache.kafka.common.protocol.Errors;
  * All groups of one partition of {@code __consumer_offsets}. Not thread-safe: one owner, one event at a time, and an event's outcome is
  * done (see {@link Outcome}) before the next one. The {@code on...} methods decide; {@link #replay} alone changes what the log holds,
  * at a load and at run time alike. Every token is answered exactly once. Groups of the classic protocol are in {@link ClassicRules},
- * those of the consumer protocol in {@link ConsumerGroups}; share groups in {@link ShareGroups}; all kinds have their committed offsets here.
+ * those of the consumer protocol in {@link ConsumerGroups}; streams groups in {@link StreamsGroups}; share groups in {@link ShareGroups}; all kinds have their committed offsets here.
  */
 public final class GroupShard implements Shard<Outcome> {
     private final Map<String, ClassicGroup> groups = new HashMap<>();
@@ -61,6 +65,7 @@ public final class GroupShard implements Shard<Outcome> {
     private final ClassicMembers members;
     private final OpenCommits open = new OpenCommits();
     private final OffsetRules offsets;
+    private final StreamsGroups streams;
     private final ShareGroups shares;
     private final ShareOffsets shareOffsets;
     private boolean live;
@@ -77,15 +82,18 @@ public final class GroupShard implements Shard<Outcome> {
         this.consumers = new ConsumerGroups(
                 limits.groupsMax(), groups, allowance, deadlines, rules, new Migration(rules, limits));
         this.members = new ClassicMembers(consumers, rules, deadlines);
+        this.streams = new StreamsGroups(
+                limits.groupsMax(), groups, allowance, deadlines, rules, this::isConsumerOrShareGroup);
         this.shares = new ShareGroups(limits.groupsMax(), allowance, deadlines, admissions, rules, this::isOfConsumers);
         this.shareOffsets = new ShareOffsets(shares, groups, allowance, admissions);
-        this.offsets = new OffsetRules(limits, groups, allowance, consumers, shares, open, rebalance);
+        this.offsets = new OffsetRules(limits, groups, allowance, this::owner, shares, open, rebalance);
     }
 
     @Override
     public ShardSize footprint() {
-        int ids =
-                Math.max(groups.size(), Math.max(consumers.count(), shares.ids().size()));
+        int ids = Math.max(
+                groups.size(),
+                Math.max(consumers.count() + streams.count(), shares.ids().size()));
         return new ShardSize(bytes(), ids * Footprint.TYPICAL_MEMBER, ids, consumers.countMax());
     }
 
@@ -108,10 +116,10 @@ public final class GroupShard implements Shard<Outcome> {
 
     private long bytesOf(String groupId) {
         ClassicGroup group = groups.get(groupId);
-        ConsumerGroup modern = consumers.get(groupId);
         ShareGroup share = shares.get(groupId);
         return (group == null ? 0 : group.bytes())
-                + (modern == null ? 0 : modern.bytes())
+                + consumers.bytesOf(groupId)
+                + streams.bytesOf(groupId)
                 + (share == null ? 0 : share.bytes());
     }
 
@@ -126,7 +134,20 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Requires that no share group has the ID, because that has a classic group for its offsets. */
     private boolean isOfConsumers(String groupId) {
-        return groups.containsKey(groupId) || consumers.get(groupId) != null;
+        return groups.containsKey(groupId) || reconciled(groupId) != null;
+    }
+
+    private boolean isConsumerOrShareGroup(String groupId) {
+        return consumers.get(groupId) != null || shares.get(groupId) != null;
+    }
+
+    private ReconciledGroups<?, ?, ?, ?> owner(String groupId) {
+        return streams.get(groupId) != null ? streams : consumers;
+    }
+
+    /** Null unless it is a consumer group or a streams group. */
+    private ReconciledGroup<?, ?> reconciled(String groupId) {
+        return owner(groupId).get(groupId);
     }
 
     /** The cluster's topics have changed: consumer groups notice with the next heartbeat of a member. */
@@ -178,7 +199,7 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Null without members. */
     private Subscribers subscribers(String groupId) {
-        ConsumerGroup modern = consumers.get(groupId);
+        ReconciledGroup<?, ?> modern = reconciled(groupId);
         ShareGroup share = shares.get(groupId);
         return membersOf(groupId) == 0 ? null : share != null ? share : modern != null ? modern : groups.get(groupId);
     }
@@ -218,6 +239,26 @@ public final class GroupShard implements Shard<Outcome> {
             String newId,
             Predicate<String> visibleTopics) {}
 
+    /**
+     * A StreamsGroupHeartbeat with what the connection knows.
+     *
+     * @param clientHost as Kafka shows it, {@code /127.0.0.1}
+     */
+    public record StreamsHeartbeat(
+            StreamsGroupHeartbeatRequestData request, short version, String clientId, String clientHost) {}
+
+    /** @param topicsToCreate the missing internal topics, which the response's status names */
+    public record StreamsReply(StreamsGroupHeartbeatResponseData response, List<CreatableTopic> topicsToCreate) {
+        /** @param message may be null */
+        public static StreamsReply failed(Errors error, String message) {
+            return new StreamsReply(
+                    new StreamsGroupHeartbeatResponseData()
+                            .setErrorCode(error.code())
+                            .setErrorMessage(message),
+                    List.of());
+        }
+    }
+
     /** The only writer of what the log holds. While loading no timers run. */
     public void replay(GroupRecord record) {
         if (record instanceof Offset offset) {
@@ -228,6 +269,9 @@ public final class GroupShard implements Shard<Outcome> {
         offsetBytes -= offsetBytesOf(record.groupId());
         if (record instanceof ConsumerGroupRecord modern) {
             consumers.replay(modern);
+            forgetUnusedHolder(record.groupId());
+        } else if (record instanceof StreamsGroupRecord) {
+            streams.replay(record);
             forgetUnusedHolder(record.groupId());
         } else if (record instanceof ShareGroupRecord share) {
             shares.replay(share);
@@ -241,7 +285,7 @@ public final class GroupShard implements Shard<Outcome> {
 
     private void forgetUnusedHolder(String groupId) {
         ClassicGroup holder = groups.get(groupId);
-        if (holder != null && holder.isUnused() && consumers.get(groupId) == null && shares.get(groupId) == null) {
+        if (holder != null && holder.isUnused() && reconciled(groupId) == null && shares.get(groupId) == null) {
             groups.remove(groupId);
         }
     }
@@ -272,7 +316,8 @@ public final class GroupShard implements Shard<Outcome> {
     private void replay(Metadata record) {
         ClassicGroup group = groups.computeIfAbsent(record.groupId(), ClassicGroup::new);
         if (record.value() != null) {
-            consumers.forget(record.groupId()); // a group has one protocol at a time, the newer record says which
+            // a group has one protocol at a time, the newer record says which
+            owner(record.groupId()).forget(record.groupId());
         }
         for (String memberId : group.adopt(record.value(), live)) {
             deadlines.cancel(Rebalance.session(group, memberId));
@@ -290,7 +335,7 @@ public final class GroupShard implements Shard<Outcome> {
     /** A record that a transaction wrote: it counts when the transaction is committed. Its group is there from now on. */
     public void await(long producerId, GroupRecord record, long offset) {
         open.add(producerId, record, offset);
-        if (consumers.get(record.groupId()) == null) {
+        if (reconciled(record.groupId()) == null) {
             kept(record.groupId());
         }
     }
@@ -329,6 +374,7 @@ public final class GroupShard implements Shard<Outcome> {
             }
         }
         consumers.onLoaded(nowMs);
+        streams.onLoaded(nowMs);
         shares.onLoaded(nowMs);
     }
 
@@ -353,8 +399,10 @@ public final class GroupShard implements Shard<Outcome> {
     private Outcome timer(Deadlines.Key due, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(due.groupId(), nowMs);
         ClassicGroup group = groups.get(due.groupId());
-        if (ConsumerGroups.MEMBER_TIMERS.contains(due.kind())) {
-            consumers.onTimer(due, out);
+        if (ReconciledGroups.MEMBER_TIMERS.contains(due.kind())) {
+            owner(due.groupId()).onTimer(due, out);
+        } else if (due.kind() == Deadlines.Kind.INITIAL_DELAY) {
+            streams.onDelayOver(due.groupId(), out);
         } else if (due.kind() == Deadlines.Kind.SHARE_MEMBER) {
             shares.onTimer(due, out);
         } else if (group != null) {
@@ -365,7 +413,8 @@ public final class GroupShard implements Shard<Outcome> {
                 case PENDING -> rebalance.onPendingTimer(group, due.memberId(), out);
                 case ADMISSION -> rebalance.onAdmissionTimer(group, out);
                 case REBALANCE -> rebalance.onProtocolChange(group, out);
-                case MEMBER, REVOKE, CLASSIC_JOIN, CLASSIC_SYNC, SHARE_MEMBER -> throw new AssertionError(due);
+                case MEMBER, REVOKE, CLASSIC_JOIN, CLASSIC_SYNC, SHARE_MEMBER, INITIAL_DELAY ->
+                    throw new AssertionError(due);
             }
             forgetIfVoid(group);
         }
@@ -378,7 +427,9 @@ public final class GroupShard implements Shard<Outcome> {
     }
 
     private Outcome join(long token, Join join, long nowMs) {
-        if (shares.get(join.request().groupId()) != null) {
+        StreamsGroup application = streams.get(join.request().groupId());
+        if (shares.get(join.request().groupId()) != null
+                || (application != null && !application.members().isEmpty())) {
             return new Outcome.Builder(join.request().groupId(), nowMs)
                     .reply(
                             token,
@@ -387,16 +438,16 @@ public final class GroupShard implements Shard<Outcome> {
                                     .setErrorCode(Errors.INCONSISTENT_GROUP_PROTOCOL.code()))
                     .build();
         }
-        ConsumerGroup modern = consumers.get(join.request().groupId());
+        ReconciledGroup<?, ?> modern = reconciled(join.request().groupId());
         if (modern == null) {
             return classic.join(token, join, nowMs);
         }
         Outcome.Builder out = new Outcome.Builder(modern.groupId(), nowMs);
         if (modern.members().isEmpty()) {
-            consumers.end(modern, out);
+            owner(modern.groupId()).end(modern.groupId(), out);
             return out.build().and(classic.join(token, join, nowMs));
         }
-        return members.join(token, modern, join, nowMs);
+        return members.join(token, consumers.get(modern.groupId()), join, nowMs);
     }
 
     /** Replies with {@link SyncGroupResponseData}. */
@@ -430,7 +481,7 @@ public final class GroupShard implements Shard<Outcome> {
     /** Replies with {@link ConsumerGroupHeartbeatResponseData}. */
     public Outcome onConsumerHeartbeat(long token, Heartbeat beat, long nowMs) {
         String groupId = beat.request().groupId();
-        return shares.get(groupId) == null
+        return shares.get(groupId) == null && streams.get(groupId) == null
                 ? consumers.heartbeat(token, beat, nowMs)
                 : new Outcome.Builder(groupId, nowMs)
                         .reply(
@@ -440,6 +491,16 @@ public final class GroupShard implements Shard<Outcome> {
                                         .setErrorMessage(
                                                 "Group " + Printable.shorten(groupId) + " is not a consumer group."))
                         .build();
+    }
+
+    /** Replies with a {@link StreamsReply}. */
+    public Outcome onStreamsHeartbeat(long token, StreamsHeartbeat beat, long nowMs) {
+        return counted(beat.request().groupId(), () -> streams.heartbeat(token, beat, nowMs));
+    }
+
+    /** Null if there is no such streams group. */
+    public StreamsGroupDescribeResponseData.DescribedGroup describeStreamsGroup(String groupId) {
+        return streams.describe(groupId);
     }
 
     /** Replies with a ShareGroupHeartbeatResponseData. The request must be well-formed. */
@@ -553,6 +614,7 @@ public final class GroupShard implements Shard<Outcome> {
     public Collection<String> groupIds() {
         Set<String> all = new HashSet<>(groups.keySet());
         consumers.all().forEach(group -> all.add(group.groupId()));
+        streams.all().forEach(group -> all.add(group.groupId()));
         all.addAll(shares.ids());
         return List.copyOf(all);
     }
@@ -570,14 +632,14 @@ public final class GroupShard implements Shard<Outcome> {
                         .setGroupType("share"));
                 continue;
             }
-            ConsumerGroup modern = consumers.get(groupId);
+            ReconciledGroup<?, ?> modern = reconciled(groupId);
             ClassicGroup group = groups.get(groupId);
             list.add(new ListedGroup()
                     .setGroupId(groupId)
-                    .setProtocolType(modern != null ? ClassicGroup.CONSUMER_TYPE : group.protocolType())
+                    .setProtocolType(modern != null ? owner(groupId).type() : group.protocolType())
                     .setGroupState(
                             modern != null ? modern.state() : group.phase().kafkaName())
-                    .setGroupType(modern != null ? "consumer" : "classic"));
+                    .setGroupType(modern != null ? owner(groupId).type() : "classic"));
         }
         return list;
     }
@@ -587,7 +649,7 @@ public final class GroupShard implements Shard<Outcome> {
         if (shares.get(groupId) != null) {
             return shares.get(groupId).members().size();
         }
-        ConsumerGroup modern = consumers.get(groupId);
+        ReconciledGroup<?, ?> modern = reconciled(groupId);
         ClassicGroup group = groups.get(groupId);
         return modern != null
                 ? modern.members().size()
@@ -602,7 +664,7 @@ public final class GroupShard implements Shard<Outcome> {
 
     /** Null when there is no such group of the classic protocol. */
     public DescribedGroup describe(String groupId) {
-        ClassicGroup group = consumers.get(groupId) == null && shares.get(groupId) == null ? groups.get(groupId) : null;
+        ClassicGroup group = reconciled(groupId) == null && shares.get(groupId) == null ? groups.get(groupId) : null;
         if (group == null) {
             return null;
         }
@@ -638,6 +700,7 @@ public final class GroupShard implements Shard<Outcome> {
             out.reply(reply.token(), Refusals.instead(reply.body(), why));
         }
         consumers.onRefused(failed.groupId(), nowMs);
+        streams.onRefused(failed.groupId(), nowMs);
         shares.watchMembers(failed.groupId(), nowMs);
         ClassicGroup group = groups.get(failed.groupId());
         if (group != null) {
@@ -661,6 +724,10 @@ public final class GroupShard implements Shard<Outcome> {
     /** As the other, of the consumer protocol. */
     ConsumerGroup consumerGroup(String groupId) {
         return consumers.get(groupId);
+    }
+
+    StreamsGroup streamsGroup(String groupId) {
+        return streams.get(groupId);
     }
 
     long groupBytes() {

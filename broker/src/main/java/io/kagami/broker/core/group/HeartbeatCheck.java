@@ -46,7 +46,7 @@ final class HeartbeatCheck {
         }
     }
 
-    private static void need(boolean good, String message) {
+    static void need(boolean good, String message) {
         if (!good) {
             throw new GroupRefusal(Errors.INVALID_REQUEST, message);
         }

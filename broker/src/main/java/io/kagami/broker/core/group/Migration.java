@@ -1,6 +1,5 @@
 package io.kagami.broker.core.group;
 
-import io.kagami.broker.core.group.ConsumerGroup.Seat;
 import io.kagami.broker.core.group.ConsumerGroupRecord.ClassicSide;
 import io.kagami.broker.core.group.ConsumerGroupRecord.Epoch;
 import io.kagami.broker.core.group.ConsumerGroupRecord.GroupEpoch;
@@ -13,6 +12,7 @@ import io.kagami.broker.core.group.ConsumerGroupRecord.TargetStamp;
 import io.kagami.broker.core.group.GroupRecord.Generation;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.StoredMember;
+import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,14 +42,14 @@ final class Migration {
      *
      * @throws GroupRefusal GROUP_ID_NOT_FOUND when it must, or can, stay what it is
      */
-    GroupDraft toConsumer(ClassicGroup group) {
+    ConsumerDraft toConsumer(ClassicGroup group) {
         String groupId = group.groupId();
         if (!rules.limits().migration().toConsumer()
                 || !ClassicGroup.CONSUMER_TYPE.equals(group.protocolType())
                 || group.members().size() > rules.limits().membersMax()) {
             throw stays(groupId, "group.consumer.migration.policy, its protocol type or its size does not allow it");
         }
-        GroupDraft draft = new GroupDraft(new ConsumerGroup(groupId), group);
+        ConsumerDraft draft = new ConsumerDraft(new ConsumerGroup(groupId), group);
         draft.write(new Metadata(groupId, null));
         int epoch = Math.max(group.generation(), 1);
         EmbeddedProtocol embedded = new EmbeddedProtocol(rules.image());
@@ -71,7 +71,7 @@ final class Migration {
                                 null,
                                 new ClassicSide(member.sessionTimeoutMs, member.protocols))));
                 draft.aim(member.id(), assigned);
-                draft.hold(member.id(), new Holding(epoch, epoch, Step.STABLE, since(epoch, assigned), Map.of()));
+                draft.hold(member.id(), new Holding<>(epoch, epoch, Step.STABLE, since(epoch, assigned), Map.of()));
             } catch (RuntimeException unreadable) {
                 throw stays(
                         groupId, "what its members tell each other can not be taken over: " + unreadable.getMessage());
@@ -113,11 +113,11 @@ final class Migration {
      * The same members as a classic group. It needs a rebalance then, unless everybody has what it shall have. Until they come to it, they may
      * commit in the generation that they know.
      */
-    void toClassic(GroupDraft draft, long nowMs) {
+    void toClassic(ConsumerDraft draft, long nowMs) {
         ConsumerGroup group = draft.group();
         EmbeddedProtocol embedded = new EmbeddedProtocol(rules.image());
         List<Member> members = new ArrayList<>();
-        for (Seat seat : group.members()) {
+        for (Seat<Membership, Uuid> seat : group.members()) {
             Membership profile = seat.profile();
             members.add(new Member(
                     seat.memberId(),

@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupResult;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -41,21 +42,22 @@ final class OffsetRules {
     private final GroupLimits limits;
     private final Map<String, ClassicGroup> groups;
     private final Allowance allowance;
-    private final ConsumerGroups consumers;
+    private final Function<String, ReconciledGroups<?, ?, ?, ?>> owners;
     private final ShareGroups shares;
     private final OpenCommits open;
     private final Rebalance rebalance;
 
+    /** @param owners those that would have the consumer group or streams group with an ID */
     OffsetRules(
             GroupLimits limits,
             Map<String, ClassicGroup> groups,
             Allowance allowance,
-            ConsumerGroups consumers,
+            Function<String, ReconciledGroups<?, ?, ?, ?>> owners,
             ShareGroups shares,
             OpenCommits open,
             Rebalance rebalance) {
         this.shares = shares;
-        this.consumers = consumers;
+        this.owners = owners;
         this.limits = limits;
         this.open = open;
         this.groups = groups;
@@ -63,15 +65,20 @@ final class OffsetRules {
         this.rebalance = rebalance;
     }
 
+    /** Null unless it is a consumer group or a streams group. */
+    private ReconciledGroup<?, ?> reconciled(String groupId) {
+        return owners.apply(groupId).get(groupId);
+    }
+
     Outcome commit(long token, OffsetCommitRequestData request, short version, Outcome.Producer producer, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs).inTransactionOf(producer);
         ClassicGroup group = groups.get(request.groupId());
-        ConsumerGroup modern = consumers.get(request.groupId());
+        ReconciledGroup<?, ?> modern = reconciled(request.groupId());
         Errors error = shares.get(request.groupId()) != null
                 ? (version >= GROUP_ID_NOT_FOUND_FROM ? Errors.GROUP_ID_NOT_FOUND : Errors.ILLEGAL_GENERATION)
                 : modern == null
                         ? mayCommit(group, request, version, producer != null)
-                        : consumers.commits().mayCommit(modern, request, version, producer != null);
+                        : owners.apply(request.groupId()).mayCommit(request, version, producer != null);
         if (error == Errors.NONE && group != null && group.member(request.memberId()) != null) {
             rebalance.heard(group, group.member(request.memberId()), nowMs);
         }
@@ -100,13 +107,13 @@ final class OffsetRules {
 
     /** Members whose subscriptions are not known count as subscribing to every topic. */
     Set<String> subscribed(String groupId, Set<String> topics) {
-        ConsumerGroup modern = consumers.get(groupId);
+        ReconciledGroup<?, ?> modern = reconciled(groupId);
         ClassicGroup group = groups.get(groupId);
         Set<String> all = Set.of();
         if (shares.get(groupId) != null) {
             all = shares.get(groupId).topics();
         } else if (modern != null) {
-            all = modern.topics();
+            all = modern.consumedTopics();
         } else if (group != null && !group.members().isEmpty()) {
             all = ClassicGroup.CONSUMER_TYPE.equals(group.protocolType()) ? group.subscribedTopics() : null;
         }
@@ -232,7 +239,7 @@ final class OffsetRules {
     }
 
     OffsetFetchResponseGroup fetch(OffsetFetchRequestGroup request, boolean stable) {
-        ConsumerGroup modern = consumers.get(request.groupId());
+        ReconciledGroup<?, ?> modern = reconciled(request.groupId());
         if (shares.get(request.groupId()) != null) {
             return fetch(request, null);
         }
@@ -344,7 +351,7 @@ final class OffsetRules {
         OffsetDeleteResponseData reply = new OffsetDeleteResponseData();
         Set<GroupRecord> tombstones = new LinkedHashSet<>();
         ClassicGroup group = groups.get(request.groupId());
-        ConsumerGroup modern = consumers.get(request.groupId());
+        ReconciledGroup<?, ?> modern = reconciled(request.groupId());
         Errors error = request.groupId().isEmpty()
                 ? Errors.INVALID_GROUP_ID
                 : modern != null ? Errors.NONE : group == null ? Errors.GROUP_ID_NOT_FOUND : mayDeleteOffsets(group);
@@ -352,7 +359,8 @@ final class OffsetRules {
             return out.reply(token, reply.setErrorCode(error.code())).build();
         }
         for (OffsetDeleteRequestTopic topic : request.topics()) {
-            boolean inUse = modern != null ? modern.topics().contains(topic.name()) : group.subscribes(topic.name());
+            boolean inUse =
+                    modern != null ? modern.consumedTopics().contains(topic.name()) : group.subscribes(topic.name());
             OffsetDeleteResponseTopic row = new OffsetDeleteResponseTopic().setName(topic.name());
             for (OffsetDeleteRequestPartition partition : topic.partitions()) {
                 Errors own = inUse ? Errors.GROUP_SUBSCRIBED_TO_TOPIC : Errors.NONE;
@@ -380,7 +388,7 @@ final class OffsetRules {
     Outcome deleteGroup(long token, String groupId, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
         ClassicGroup group = groups.get(groupId);
-        ConsumerGroup modern = consumers.get(groupId);
+        ReconciledGroup<?, ?> modern = reconciled(groupId);
         ShareGroup share = shares.get(groupId);
         boolean empty = share != null
                 ? share.members().isEmpty()
@@ -398,7 +406,7 @@ final class OffsetRules {
     /** All offsets first: a log cut in between still knows the group. */
     private void end(String groupId, Outcome.Builder out) {
         ClassicGroup group = groups.get(groupId);
-        ConsumerGroup modern = consumers.get(groupId);
+        ReconciledGroup<?, ?> modern = reconciled(groupId);
         Set<GroupRecord> offsets =
                 new LinkedHashSet<>(open.tombstones(record -> record.groupId().equals(groupId)));
         if (group != null) {
@@ -406,7 +414,7 @@ final class OffsetRules {
         }
         offsets.forEach(out::append);
         if (modern != null) {
-            consumers.end(modern, out);
+            owners.apply(groupId).end(groupId, out);
         } else {
             out.append(tombstone(groupId));
         }
@@ -430,13 +438,13 @@ final class OffsetRules {
     Outcome expire(String groupId, OffsetRetention retention, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
         ClassicGroup group = groups.get(groupId);
-        ConsumerGroup modern = consumers.get(groupId);
+        ReconciledGroup<?, ?> modern = reconciled(groupId);
         if (shares.get(groupId) != null && !shares.get(groupId).members().isEmpty()) {
             return out.build();
         }
         if (group == null) {
             if (modern != null && modern.members().isEmpty() && !open.of(groupId)) {
-                consumers.end(modern, out);
+                owners.apply(groupId).end(groupId, out);
             }
             return out.build();
         }
@@ -453,14 +461,14 @@ final class OffsetRules {
         if (unused && modern == null) {
             out.append(tombstone(groupId));
         } else if (unused && modern.members().isEmpty()) {
-            consumers.end(modern, out);
+            owners.apply(groupId).end(groupId, out);
         }
         return out.build();
     }
 
     /** Members keep what they read, for as long as there are any. */
-    private List<GroupRecord> expired(ClassicGroup group, ConsumerGroup modern, long nowMs) {
-        Set<String> read = modern.topics();
+    private List<GroupRecord> expired(ClassicGroup group, ReconciledGroup<?, ?> modern, long nowMs) {
+        Set<String> read = modern.consumedTopics();
         return group.offsets()
                 .tombstones(
                         group.groupId(),

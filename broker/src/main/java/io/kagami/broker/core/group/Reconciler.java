@@ -7,16 +7,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.apache.kafka.common.Uuid;
 
 /**
  * The way of one member to its target: first it gives up what it must, then it gets what others have given up. Between two heartbeats a
  * partition belongs to one member at most, because nothing is given out that anybody else has or has not confirmed to be rid of.
+ *
+ * @param <K> see {@link Holding}
  */
-final class Reconciler {
+final class Reconciler<K extends Comparable<K>> {
     /** Who has a partition beside this member. */
-    interface Others {
-        boolean have(Uuid topic, int partition);
+    interface Others<K> {
+        boolean have(K topic, int partition);
     }
 
     /**
@@ -25,21 +26,21 @@ final class Reconciler {
      * @param topics that it is subscribed to: nothing else is given to it or left with it
      * @param narrowed it has just changed its subscription, and what it no longer wants goes at once
      */
-    record Goal(int epoch, Map<Uuid, Set<Integer>> partitions, Set<Uuid> topics, boolean narrowed) {}
+    record Goal<K>(int epoch, Map<K, Set<Integer>> partitions, Set<K> topics, boolean narrowed) {}
 
-    private final Goal goal;
-    private final Others others;
-    private final Map<Uuid, Set<Integer>> owned;
+    private final Goal<K> goal;
+    private final Others<K> others;
+    private final Map<K, Set<Integer>> owned;
 
     /** @param owned what the member says that it has, null when it says nothing */
-    Reconciler(Goal goal, Others others, Map<Uuid, Set<Integer>> owned) {
+    Reconciler(Goal<K> goal, Others<K> others, Map<K, Set<Integer>> owned) {
         this.goal = goal;
         this.others = others;
         this.owned = owned;
     }
 
     /** The next holding, or the same when nothing can change yet. */
-    Holding next(Holding now) {
+    Holding<K> next(Holding<K> now) {
         boolean mustWait = now.step() == Step.UNREVOKED && stillOwns(now.revoking());
         boolean there = now.step() == Step.STABLE && now.epoch() == goal.epoch();
         if (mustWait || there) {
@@ -48,7 +49,7 @@ final class Reconciler {
         return advance(now);
     }
 
-    private boolean stillOwns(Map<Uuid, Map<Integer, Integer>> partitions) {
+    private boolean stillOwns(Map<K, Map<Integer, Integer>> partitions) {
         if (owned == null) {
             return true;
         }
@@ -59,21 +60,21 @@ final class Reconciler {
     }
 
     /** Takes away the topics that are not subscribed to any more, before there is a target without them. */
-    private Holding drop(Holding now) {
-        Map<Uuid, Map<Integer, Integer>> kept = new TreeMap<>(now.assigned());
+    private Holding<K> drop(Holding<K> now) {
+        Map<K, Map<Integer, Integer>> kept = new TreeMap<>(now.assigned());
         kept.keySet().retainAll(goal.topics());
         if (kept.size() == now.assigned().size()) {
             return now;
         }
-        Map<Uuid, Map<Integer, Integer>> revoking = new TreeMap<>(now.revoking());
+        Map<K, Map<Integer, Integer>> revoking = new TreeMap<>(now.revoking());
         now.assigned().forEach((topic, partitions) -> {
             if (!kept.containsKey(topic)) {
                 revoking.merge(topic, partitions, Reconciler::union);
             }
         });
         return stillOwns(revoking)
-                ? new Holding(now.epoch(), now.epoch(), Step.UNREVOKED, kept, revoking)
-                : new Holding(now.epoch(), now.epoch(), now.step(), kept, now.revoking());
+                ? new Holding<>(now.epoch(), now.epoch(), Step.UNREVOKED, kept, revoking)
+                : new Holding<>(now.epoch(), now.epoch(), now.step(), kept, now.revoking());
     }
 
     private static Map<Integer, Integer> union(Map<Integer, Integer> some, Map<Integer, Integer> more) {
@@ -82,9 +83,9 @@ final class Reconciler {
         return all;
     }
 
-    private Holding advance(Holding now) {
-        Map<Uuid, Map<Integer, Integer>> kept = new TreeMap<>();
-        Map<Uuid, Map<Integer, Integer>> revoking = new TreeMap<>();
+    private Holding<K> advance(Holding<K> now) {
+        Map<K, Map<Integer, Integer>> kept = new TreeMap<>();
+        Map<K, Map<Integer, Integer>> revoking = new TreeMap<>();
         now.assigned().forEach((topic, partitions) -> {
             Set<Integer> wanted = wanted(topic);
             partitions.forEach((partition, since) -> (wanted.contains(partition) ? kept : revoking)
@@ -92,10 +93,10 @@ final class Reconciler {
                     .put(partition, since));
         });
         if (!revoking.isEmpty() && stillOwns(revoking)) {
-            return new Holding(now.epoch(), now.epoch(), Step.UNREVOKED, kept, revoking);
+            return new Holding<>(now.epoch(), now.epoch(), Step.UNREVOKED, kept, revoking);
         }
         boolean waiting = false;
-        for (Uuid topic : goal.partitions().keySet()) {
+        for (K topic : goal.partitions().keySet()) {
             Set<Integer> missing = new TreeSet<>(wanted(topic));
             missing.removeAll(kept.getOrDefault(topic, Map.of()).keySet());
             for (int partition : missing) {
@@ -106,16 +107,16 @@ final class Reconciler {
                 }
             }
         }
-        return new Holding(goal.epoch(), now.epoch(), waiting ? Step.UNRELEASED : Step.STABLE, kept, Map.of());
+        return new Holding<>(goal.epoch(), now.epoch(), waiting ? Step.UNRELEASED : Step.STABLE, kept, Map.of());
     }
 
-    private Set<Integer> wanted(Uuid topic) {
+    private Set<Integer> wanted(K topic) {
         return goal.topics().contains(topic) ? goal.partitions().getOrDefault(topic, Set.of()) : Set.of();
     }
 
     /** Without the epochs. */
-    static Map<Uuid, Set<Integer>> partitions(Map<Uuid, Map<Integer, Integer>> held) {
-        Map<Uuid, Set<Integer>> plain = new HashMap<>();
+    static <K> Map<K, Set<Integer>> partitions(Map<K, Map<Integer, Integer>> held) {
+        Map<K, Set<Integer>> plain = new HashMap<>();
         held.forEach((topic, partitions) -> plain.put(topic, partitions.keySet()));
         return plain;
     }

@@ -33,8 +33,7 @@ public record GroupConfigsPort(Cluster cluster, GroupConfigs configs) implements
     /** As a source prints them. */
     private static Map<String, String> normalized(Map<String, String> values) {
         Map<String, String> printed = new TreeMap<>();
-        values.forEach((name, value) -> GroupKey.find(name)
-                .ifPresent(key -> printed.put(name, key.parse(value).toString())));
+        values.forEach((name, value) -> GroupKey.find(name).ifPresent(key -> printed.put(name, key.normalized(value))));
         return printed;
     }
 

@@ -3,7 +3,8 @@ package io.kagami.broker.core.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.TopicRecord;
-import io.kagami.broker.core.group.ConsumerGroup.Seat;
+import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
+import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -128,7 +129,7 @@ class ConsumerGroupSimulationTest {
         lastEpoch = group.epoch();
         Set<TopicIdPartition> owned = new HashSet<>();
         for (SimConsumer consumer : consumers) {
-            Seat seat = group.member(consumer.memberId);
+            Seat<Membership, Uuid> seat = group.member(consumer.memberId);
             if (seat != null && consumer.epoch > 0) {
                 consumer.partitions().forEach(partition -> assertThat(owned.add(partition))
                         .as("%s has one owner", partition)

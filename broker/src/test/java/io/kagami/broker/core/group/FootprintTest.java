@@ -2,7 +2,8 @@ package io.kagami.broker.core.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.broker.core.group.ConsumerGroup.Seat;
+import io.kagami.broker.core.group.ConsumerGroupRecord.Membership;
+import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -12,6 +13,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
@@ -240,7 +242,7 @@ class FootprintTest {
         }
         String id = ids.get(Math.max(random.nextInt(ids.size()), random.nextInt(ids.size())));
         String instance = random.nextInt(4) == 0 ? "i" + random.nextInt(2) : null;
-        Seat seat = modern == null ? null : modern.member(id);
+        Seat<Membership, Uuid> seat = modern == null ? null : modern.member(id);
         OffsetCommitRequestData commit = commit(group, random.nextInt(3), random.nextInt(100));
         switch (random.nextInt(20)) {
             case 0, 1, 2 ->
@@ -304,7 +306,7 @@ class FootprintTest {
             ConsumerGroup modern = driver.shard.consumerGroup(id);
             if (modern != null) {
                 bytes += Footprint.group(id);
-                for (Seat seat : modern.members()) {
+                for (Seat<Membership, Uuid> seat : modern.members()) {
                     bytes += Footprint.profile(seat.memberId(), seat.profile())
                             + Footprint.holding(seat.holding())
                             + Footprint.target(modern.target(seat.memberId()));

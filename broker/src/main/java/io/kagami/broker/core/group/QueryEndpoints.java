@@ -1,0 +1,90 @@
+package io.kagami.broker.core.group;
+
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.core.group.ConsumerGroupRecord.Holding;
+import io.kagami.broker.core.group.ReconciledGroup.Seat;
+import io.kagami.broker.core.group.StreamsGroupRecord.StreamsMember;
+import io.kagami.broker.core.group.TaskKey.Role;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.Endpoint;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.EndpointToPartitions;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.TopicPartition;
+
+/** Tells Kafka Streams which endpoint serves interactive queries for which partitions. */
+final class QueryEndpoints {
+    /** Odd, with well-spread bits. */
+    private static final long MULTIPLIER = 0x9e3779b97f4a7c15L;
+
+    private QueryEndpoints() {}
+
+    /**
+     * A member gets the endpoints whenever it names another epoch than this. It is a hash of them, because a counter would repeat its values under a new
+     * coordinator. It is 0 exactly if no member has an endpoint.
+     */
+    static int epoch(StreamsGroup group) {
+        long hash = group.topicsHash();
+        boolean any = false;
+        for (Seat<StreamsMember, TaskKey> seat : group.members()) {
+            if (seat.profile().endpoint() == null) {
+                continue;
+            }
+            any = true;
+            hash = mix(
+                    mix(hash, seat.profile().endpoint().host().hashCode()),
+                    seat.profile().endpoint().port());
+            for (Map.Entry<TaskKey, Map<Integer, Integer>> tasks :
+                    seat.holding().assigned().entrySet()) {
+                hash = mix(
+                        mix(hash, tasks.getKey().role().name().hashCode()),
+                        tasks.getKey().subtopology().hashCode());
+                for (int partition : tasks.getValue().keySet()) {
+                    hash = mix(hash, partition);
+                }
+            }
+        }
+        return any ? Math.max(1, (int) (hash >>> 33)) : 0;
+    }
+
+    private static long mix(long hash, int value) {
+        return (Long.rotateLeft(hash, 31) + value + 1) * MULTIPLIER;
+    }
+
+    /** One entry for each member that has an endpoint. */
+    static List<EndpointToPartitions> of(StreamsGroup group, Map<String, TopicImage> topics) {
+        Map<String, List<String>> inputs = group.topology().subtopologies().stream()
+                .collect(Collectors.toMap(Subtopology::subtopologyId, StreamsTopology::inputs));
+        return group.members().stream()
+                .filter(seat -> seat.profile().endpoint() != null)
+                .map(seat -> new EndpointToPartitions()
+                        .setUserEndpoint(new Endpoint()
+                                .setHost(seat.profile().endpoint().host())
+                                .setPort(seat.profile().endpoint().port()))
+                        .setActivePartitions(partitions(seat.holding(), Role.ACTIVE, inputs, topics))
+                        .setStandbyPartitions(partitions(seat.holding(), Role.STANDBY, inputs, topics)))
+                .toList();
+    }
+
+    /** A topic may have fewer partitions than its subtopology has tasks. */
+    private static List<TopicPartition> partitions(
+            Holding<TaskKey> holding, Role role, Map<String, List<String>> inputs, Map<String, TopicImage> topics) {
+        List<TopicPartition> all = new ArrayList<>();
+        holding.assigned().forEach((key, tasks) -> {
+            if (key.role() == role) {
+                inputs.getOrDefault(key.subtopology(), List.of()).stream()
+                        .map(topics::get)
+                        .filter(Objects::nonNull)
+                        .forEach(topic -> all.add(new TopicPartition()
+                                .setTopic(topic.name())
+                                .setPartitions(tasks.keySet().stream()
+                                        .filter(task -> task < topic.partitions())
+                                        .toList())));
+            }
+        });
+        return all;
+    }
+}

@@ -1,0 +1,238 @@
+package io.kagami.broker.core.group;
+
+import io.kagami.broker.core.group.ConsumerGroupRecord.GroupEpoch;
+import io.kagami.broker.core.group.ConsumerGroupRecord.Holding;
+import io.kagami.broker.core.group.ConsumerGroupRecord.TargetStamp;
+import io.kagami.log.core.Pause;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * A group whose coordinator computes a target for each member and leads the member to it: exactly what its records say. {@link #replay} alone changes it, and the
+ * values in it are never changed, so a copy is cheap.
+ *
+ * @param <K> see {@link Holding}
+ */
+abstract class ReconciledGroup<P extends MemberProfile, K> implements Subscribers {
+    /** Replaces the hash of the topics while the group waits for its admission, so that both ends of the wait raise the epoch. */
+    static final long WITHHELD = 1;
+
+    /** Kafka's first epoch of a group; the first member with a subscription raises it. */
+    private static final GroupEpoch FIRST = new GroupEpoch(1, 0);
+
+    private static final TargetStamp NO_TARGET = new TargetStamp(0, 0);
+
+    /** A member. */
+    record Seat<P extends MemberProfile, K>(String memberId, P profile, Holding<K> holding) {
+        boolean isClassic() {
+            return profile.isClassic();
+        }
+
+        Seat<P, K> with(Holding<K> other) {
+            return new Seat<>(memberId, profile, other);
+        }
+    }
+
+    private final String groupId;
+    private final Map<String, Seat<P, K>> members = new TreeMap<>();
+    /** What members have whose profile comes later in the log: compaction keeps the newest record of each kind. */
+    private final Map<String, Holding<K>> early = new HashMap<>();
+
+    private final Map<String, String> staticIds = new HashMap<>();
+    private final Map<String, Map<K, Set<Integer>>> targets = new HashMap<>();
+    private GroupEpoch epoch = FIRST;
+    private TargetStamp target = NO_TARGET;
+    private boolean stored;
+    private long bytes;
+
+    ReconciledGroup(String groupId) {
+        this.groupId = groupId;
+        this.bytes = Footprint.group(groupId);
+    }
+
+    ReconciledGroup(ReconciledGroup<P, K> from) {
+        this.groupId = from.groupId;
+        this.members.putAll(from.members);
+        this.early.putAll(from.early);
+        this.staticIds.putAll(from.staticIds);
+        this.targets.putAll(from.targets);
+        this.epoch = from.epoch;
+        this.target = from.target;
+        this.stored = from.stored;
+        this.bytes = from.bytes;
+    }
+
+    /** Ignores the records of other types of groups. */
+    abstract void replay(GroupRecord record);
+
+    abstract long footprint(String memberId, P profile);
+
+    @Override
+    public abstract NavigableSet<String> topics();
+
+    /** The topics whose committed offsets the members need. */
+    Set<String> consumedTopics() {
+        return topics();
+    }
+
+    final void grow(long moreBytes) {
+        bytes += moreBytes;
+    }
+
+    final void setEpoch(GroupEpoch value) {
+        stored = value != null;
+        epoch = stored ? value : FIRST;
+    }
+
+    final void setTargetEpoch(TargetStamp value) {
+        target = value == null ? NO_TARGET : value;
+    }
+
+    final void setTarget(String memberId, Map<K, Set<Integer>> value) {
+        bytes += Footprint.target(value) - Footprint.target(targets.get(memberId));
+        put(targets, memberId, value);
+    }
+
+    final void setHolding(String memberId, Holding<K> holding) {
+        Seat<P, K> seat = members.get(memberId);
+        bytes += Footprint.holding(holding) - Footprint.holding(seat == null ? early.get(memberId) : seat.holding());
+        if (seat == null) {
+            put(early, memberId, holding);
+        } else {
+            members.put(memberId, seat.with(holding == null ? Holding.none() : holding));
+        }
+    }
+
+    final void setProfile(String memberId, P profile) {
+        Seat<P, K> before = members.remove(memberId);
+        if (before != null) {
+            bytes -=
+                    footprint(memberId, before.profile()) + (profile == null ? Footprint.holding(before.holding()) : 0);
+        }
+        if (before != null && before.profile().instanceId() != null) {
+            staticIds.remove(before.profile().instanceId(), memberId);
+        }
+        if (profile != null) {
+            bytes += footprint(memberId, profile);
+            Holding<K> known = before == null ? early.remove(memberId) : before.holding();
+            members.put(memberId, new Seat<>(memberId, profile, known == null ? Holding.none() : known));
+            if (profile.instanceId() != null) {
+                staticIds.put(profile.instanceId(), memberId);
+            }
+        }
+    }
+
+    /** A null value removes the entry. */
+    static <V> void put(Map<String, V> map, String key, V value) {
+        if (value == null) {
+            map.remove(key);
+        } else {
+            map.put(key, value);
+        }
+    }
+
+    @Override
+    public String groupId() {
+        return groupId;
+    }
+
+    /** The {@link Footprint} of the group without its offsets. */
+    long bytes() {
+        return bytes;
+    }
+
+    int epoch() {
+        return epoch.epoch();
+    }
+
+    /** See {@link GroupEpoch}. */
+    long topicsHash() {
+        return epoch.topicsHash();
+    }
+
+    /** Epoch of the group that the targets were made for; 0 before the first. */
+    int targetEpoch() {
+        return target.epoch();
+    }
+
+    /** Whether the log has its epoch. */
+    boolean isStored() {
+        return stored;
+    }
+
+    /** Nothing that the log knows of. */
+    boolean isVoid() {
+        return !stored && target.epoch() == 0 && members.isEmpty() && early.isEmpty() && targets.isEmpty();
+    }
+
+    /** In the order of their ids. */
+    Collection<Seat<P, K>> members() {
+        return Collections.unmodifiableCollection(members.values());
+    }
+
+    /** Null when unknown. */
+    Seat<P, K> member(String memberId) {
+        return members.get(memberId);
+    }
+
+    /** Null when no member has this instance id; the id may be null. */
+    Seat<P, K> staticMember(String instanceId) {
+        String memberId = instanceId == null ? null : staticIds.get(instanceId);
+        return memberId == null ? null : members.get(memberId);
+    }
+
+    Map<K, Set<Integer>> target(String memberId) {
+        return targets.getOrDefault(memberId, Map.of());
+    }
+
+    boolean hasTarget(String memberId) {
+        return targets.containsKey(memberId);
+    }
+
+    /** As clients see it. */
+    String state() {
+        if (members.isEmpty()) {
+            return "Empty";
+        }
+        if (!isAssigned()) {
+            return "Assigning";
+        }
+        return isSettled() ? "Stable" : "Reconciling";
+    }
+
+    /** Whether the targets are those of the group as it is. */
+    boolean isAssigned() {
+        return epoch() <= targetEpoch();
+    }
+
+    /** Whether the epoch calls for new targets, and the last ones are old enough. A lost admission takes effect at once. */
+    boolean needsTargets(int intervalMs, long nowMs) {
+        return !isAssigned()
+                && (!isRunning()
+                        || target.atMs() == 0
+                        || Pause.of(target.atMs(), intervalMs).isOver(nowMs));
+    }
+
+    /** Whether everybody has what it shall have. */
+    boolean isSettled() {
+        return isAssigned()
+                && members.values().stream().allMatch(seat -> seat.holding().reconciledTo(targetEpoch()));
+    }
+
+    @Override
+    public boolean isRunning() {
+        return topicsHash() != WITHHELD;
+    }
+
+    @Override
+    public boolean isIdle() {
+        return members.values().stream()
+                .allMatch(seat -> seat.holding().assigned().isEmpty()
+                        && seat.holding().revoking().isEmpty());
+    }
+}
