@@ -3,7 +3,6 @@ package io.kagami.broker.config;
 import io.kagami.broker.api.MetadataErrors;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.config.ConfigEdits.Changes;
-import io.kagami.broker.config.ConfigEdits.Keys;
 import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.StoredGroupConfigs;
@@ -17,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
@@ -103,26 +101,11 @@ public final class GroupConfigs {
                 .setSynonyms(synonyms ? values : List.of());
     }
 
-    private Keys keys(String group) {
-        return new Keys() {
-            @Override
-            public boolean isList(String key) {
-                return GroupKey.find(key)
-                        .filter(found -> found.type() == ConfigDef.Type.LIST)
-                        .isPresent();
-            }
-
-            @Override
-            public String value(String key) {
-                return settings().value(GroupKey.find(key).orElseThrow(), own(group));
-            }
-        };
-    }
-
     /** Completes with null when it was made. */
     public CompletableFuture<Refusal> alter(String group, Changes wanted, boolean validateOnly) {
         Map<String, String> changes = new HashMap<>();
-        Refusal refusal = wanted.collect(keys(group), own(group), changes).orElse(null);
+        Refusal refusal =
+                wanted.collect(BrokerConfigs.NUMBERS, own(group), changes).orElse(null);
         if (refusal == null && group.isEmpty()) {
             refusal = new Refusal(Errors.INVALID_REQUEST.code(), "Default group resources are not allowed.");
         }

@@ -99,14 +99,13 @@ class GroupMoveIT {
         assertThat(kagami.alarms()).isEmpty();
     }
 
-    @Test
-    void aStreamsApplicationWaitsAndContinuesAtTheSourcesOffsets() {
+    @ParameterizedTest @ValueSource(strings = {"classic", "streams"}) void aStreamsApplicationWaitsAndContinuesAtTheSourcesOffsets(String protocol) {
         forwardFrom(Sources.NEWEST);
         Fill.create(kagami.bootstrap(), "totals", 2, Map.of());
         List<Instance> before = List.of(java(source.bootstrap(), "totals", Map.of()));
         running.addAll(before);
         awaitAssigned(before, true);
-        try (StreamsApp moved = StreamsApp.start(kagami.bootstrap(), "group-move")) {
+        try (StreamsApp moved = StreamsApp.start(kagami.bootstrap(), "group-move-" + protocol, protocol)) {
             consumeRound(before, kagami.bootstrap());
             Eventually.within(PATIENCE)
                     .during(WAIT)

@@ -40,18 +40,23 @@ public final class Comparison {
             "configs.txt",
             "acls.txt");
 
-    /** What came of one case at one version. */
+    /** Files that other tests run, on brokers with other configs. */
+private static final List<String> ELSEWHERE = List.of("streams.txt");
+
+/** What came of one case at one version. */
     public record Outcome(String name, List<String> differences) {}
 
     private final int kafkaPort;
     private final int kagamiPort;
-    private final Allowed allowed = new Allowed("allowed.txt");
+    private final Allowed allowed;
     private final List<Case> cases = new ArrayList<>();
 
-    public Comparison(int kafkaPort, int kagamiPort) {
+    public Comparison(int kafkaPort, int kagamiPort) { this(kafkaPort, kagamiPort, FILES, "allowed.txt"); }
+
+Comparison(int kafkaPort, int kagamiPort, List<String> files, String allowedFile) { this.allowed = new Allowed(allowedFile);
         this.kafkaPort = kafkaPort;
         this.kagamiPort = kagamiPort;
-        FILES.forEach(file -> cases.addAll(Case.read(file)));
+        files.forEach(file -> cases.addAll(Case.read(file)));
     }
 
     /**
@@ -105,8 +110,7 @@ public final class Comparison {
 
     /** Lowest and highest versions of public APIs, and those where the encoding changes, that no case sends. */
     public Set<String> untried() {
-        Set<String> tried = new HashSet<>();
-        for (Case each : cases) {
+        Set<String> tried = new HashSet<>(); List<Case> everywhere = new ArrayList<>(cases); ELSEWHERE.forEach(file -> everywhere.addAll(Case.read(file))); for (Case each : everywhere) {
             for (int run : each.runs(EVERY_VERSION)) {
                 each.steps().stream()
                         .filter(step -> step.api() != null)

@@ -43,7 +43,12 @@ public final class ApplicationProcess implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly, "end-" + dir.getFileName()));
     }
 
-    public void requireAlive() {
+    public boolean isAlive() { return process.isAlive(); }
+
+/** All that it has printed and logged so far. */
+public String output() { return Checkout.read(log); }
+
+public void requireAlive() {
         if (!process.isAlive()) {
             throw new AssertionError("the application has ended with " + process.exitValue() + ", see " + log);
         }
