@@ -1,4 +1,5 @@
 package io.kagami.protocol;
+import java.util.List;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -114,4 +115,16 @@ class ApiVersionsAnswerTest {
         EmbeddedChannel server = new EmbeddedChannel(new ServerCodec());
         assertThat(server.writeOutbound(new Response(null, null))).isFalse();
     }
+
+@Test
+void shareGroupsAndStreamsGroupsAreEnabledByTheUpgrade() {
+ ApiVersionsResponseData before = ApiVersionsAnswer.build((short) 4, request("java"), "c", 1, false);
+ ApiVersionsResponseData after = ApiVersionsAnswer.build((short) 4, request("java"), "c", 1, true);
+ for (String feature : List.of("share.version", "streams.version")) {
+  assertThat(before.supportedFeatures().find(feature).maxVersion()).isEqualTo((short) 1);
+  assertThat(before.finalizedFeatures().find(feature)).isNull();
+  assertThat(after.finalizedFeatures().find(feature).maxVersionLevel()).isEqualTo((short) 1);
+ }
+ assertThat(after.finalizedFeaturesEpoch()).isGreaterThan(before.finalizedFeaturesEpoch());
+}
 }

@@ -726,9 +726,7 @@ public final class GroupShard implements Shard<Outcome> {
         return consumers.get(groupId);
     }
 
-    StreamsGroup streamsGroup(String groupId) {
-        return streams.get(groupId);
-    }
+    
 
     long groupBytes() {
         return groupBytes;
