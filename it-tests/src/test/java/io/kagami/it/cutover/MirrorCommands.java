@@ -42,7 +42,7 @@ final class MirrorCommands {
         arguments.addAll(List.of(options));
 return execute(arguments); }
 
-void alter(String config) { execute(new ArrayList<>(List.of("mirrors", "alter", MIRROR, "--config", config))).ok(); }
+void alter(String config) { execute(new ArrayList<>(List.of("configs", "alter", "--entity-type", "cluster-mirrors", "--entity-name", MIRROR, "--add-config", config))).ok(); }
 
 private Cli.Result execute(List<String> arguments) {
         Announce.say(LocalTime.now(ZoneId.systemDefault()) + " kagami " + String.join(" ", arguments));

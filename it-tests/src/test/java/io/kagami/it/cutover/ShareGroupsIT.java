@@ -45,7 +45,10 @@ import io.kagami.it.support.Operator;
 @TestMethodOrder(MethodOrderer.MethodName.class)
 class ShareGroupsIT {
     private static final String KAFKA = "4.4.0";
-    private static final int ROUND = 100;
+    /** The remedy for repeats names it. */
+private static final String OPT_IN = "groups.share.acknowledgements";
+
+private static final int ROUND = 100;
     private static final int RELEASED = 40;
     private static final int REJECTED = 60;
 
@@ -81,7 +84,7 @@ class ShareGroupsIT {
             TestAcls.delete(clusters.admin(Side.KAFKA), right);
         }
         clusters.kafka().awaitMetadata();
-        commands.alter("groups.share.acknowledgements=" + copy);
+        commands.alter(OPT_IN + "=" + copy);
     }
 
     /** The group has the name of its topic. */
@@ -149,13 +152,13 @@ class ShareGroupsIT {
         copyAcknowledgements(true);
         mirror("whole");
         processRound(Side.KAFKA, "whole", 0);
-        assertThat(drain("whole").out()).doesNotContain(StatusCode.SHARE_REPEATS.name());
+        assertThat(drain("whole").out()).doesNotContain(OPT_IN);
         assertThat(pending(Side.KAGAMI, "whole")).singleElement().matches(each -> each.offset() == RELEASED && each.count() > 1);
 
         commands.run("push", List.of("whole"));
         long first = end(Side.KAGAMI, "whole");
         processRound(Side.KAGAMI, "whole", first);
-        assertThat(handOver("whole").out()).doesNotContain(StatusCode.SHARE_REPEATS.name());
+        assertThat(handOver("whole").out()).doesNotContain(OPT_IN);
         assertThat(pending(Side.KAFKA, "whole")).singleElement().matches(each -> each.offset() == first + RELEASED && each.count() > 1);
     }
 
@@ -174,7 +177,7 @@ class ShareGroupsIT {
 
     private static void assertRepeats(Cli.Result result, List<Delivery> again, long first) {
         assertThat(again).map(Delivery::offset).contains(first + RELEASED).doesNotHaveDuplicates();
-        assertThat(MirrorCommands.named(result, "starts", StatusCode.SHARE_REPEATS, "records")).containsExactly(Integer.toString(again.size() - 1));
+        assertThat(result.out()).contains(StatusCode.SHARE_REPEATS.of(again.size() - 1, "starts").text());
     }
 
     @Test
@@ -185,7 +188,7 @@ class ShareGroupsIT {
         try (ShareWorker worker = worker(Side.KAFKA, "finished")) {
             worker.pollUntil(each -> ACCEPT, done -> done.confirmed().size() == ROUND);
         }
-        assertThat(drain("finished").out()).doesNotContain(StatusCode.SHARE_REPEATS.name());
+        assertThat(drain("finished").out()).doesNotContain(OPT_IN);
         assertThat(pending(Side.KAGAMI, "finished")).isEmpty();
     }
 
@@ -247,8 +250,11 @@ try (ShareWorker first = new ShareWorker(client, "killed", "killed"); ShareWorke
         }
         assertThat(seen).hasSize(records);
         assertThat(shareGroups("--list")).contains("killed");
-        shareGroups("--reset-offsets", "--group", "killed", "--topic", "killed", "--to-earliest", "--execute");
-        assertThat(shareGroups("--describe", "--group", "killed")).filteredOn(line -> line.matches("killed +killed +\\d +0 +" + records / partitions)).hasSize(partitions);
+        Eventually.succeeds(Duration.ofSeconds(90), () -> {
+ List<String> reset = shareGroups("--reset-offsets", "--group", "killed", "--topic", "killed", "--to-earliest", "--execute");
+ List<String> rows = shareGroups("--describe", "--group", "killed");
+ assertThat(rows).as("%s, then %s", reset, rows).filteredOn(line -> line.matches("killed +killed +\\d +0 +" + records / partitions)).hasSize(partitions);
+});
         shareGroups("--delete-offsets", "--group", "killed", "--topic", "killed");
         shareGroups("--delete", "--group", "killed");
         assertThat(shareGroups("--list")).doesNotContain("killed");

@@ -211,14 +211,16 @@ SourceCommits sourceCommits() {
     }
 
     private void enqueue(Set<String> only, Trigger trigger, boolean stable, Consumer<Round> ended) {
-        enqueue(() -> leaders.logStatuses(
-                mirror.cluster().topicsOf(mirror.name()).stream()
-                        .filter(topic -> trigger == null || trigger.topics().contains(topic.name()))
-                        .toList(),
-                statuses -> new Round(only, trigger, ended).start(statuses, stable)));
-    }
+        enqueue(() -> {
+ // An ordinary round asks for the status of a topic without offsets only if it finds one.
+ Map<Boolean, List<LocalTopic>> unused = mirror.cluster().topicsOf(mirror.name()).stream()
+   .filter(topic -> trigger == null || trigger.topics().contains(topic.name()))
+   .collect(Collectors.partitioningBy(topic -> only == null && !stable && !synced.has(topic.topicId()) && topic.role().isFetched()));
+ leaders.logStatuses(unused.get(false), statuses -> new Round(only, trigger, ended).start(statuses, unused.get(true), stable));
+});
+}
 
-    private void enqueue(Runnable round) {
+private void enqueue(Runnable round) {
         rounds.add(round);
         if (rounds.size() == 1) {
             rounds.element().run();
@@ -339,8 +341,12 @@ notes.addAll(repeats(List.of(topic)));
             this.ended = ended;
         }
 
-        void start(List<LogStatus> statuses, boolean stable) {
-            this.stable = stable;
+        /** @param unused the topics that have no status, because no group had an offset for them */
+void start(List<LogStatus> statuses, List<LocalTopic> unused, boolean stable) { this.stable = stable;
+for (LocalTopic topic : unused) {
+ topics.put(topic.name(), topic.topicId());
+ for (int partition = 0; partition < topic.partitions(); partition++) { mirrored.add(new At(topic.name(), partition)); }
+}
             Set<Uuid> all = mirror.cluster().topicsOf(mirror.name()).stream()
                     .map(LocalTopic::topicId)
                     .collect(Collectors.toSet());

@@ -399,14 +399,15 @@ differences.addAll(clamp.differences(topic));
             // While a topic is mirrored, a clamped offset is ordinary lag.
             differences.addAll(comparison.differences(topics, row -> row.difference() != GroupDifference.CLAMPED));
             differences.addAll(groupSync.unsynced());
+differences.addAll(groupSync.repeats(topics));
+differences.addAll(groupConfigs.deadLetterQueues(topics));
             differences.addAll(groupConfigs.differences(topics));
             differences.addAll(groupConfigs.failures(topics));
             differences.addAll(groupSync.refused(topics));
         }
         List<Notice> warnings = new ArrayList<>(moves.warnings());
         warnings.addAll(groupConfigs.denials());
-warnings.addAll(groupSync.repeats(topics));
-warnings.addAll(groupConfigs.deadLetterQueues(topics));
+
         return groups.report(new SyncNotes(groups.last().notes(), differences, warnings));
     }
 

@@ -564,7 +564,7 @@ OFFSETS_UNKNOWN("the destination's committed offsets are not known: {reason}"),
     PUSH_RESTORES_OFFSETS(
             "the groups {groups} get their offsets back on the recreated topic, but none above the records that both clusters have"),
     PUSH_DROPS_OFFSETS(
-            "the groups {groups} lose any offsets that they have for the topic; unless they are share groups, stop their members and allow the mirror's principal READ on them first"),
+            "the groups {groups} lose any offsets that they have for the topic; stop their members and allow the mirror's principal READ on them first"),
     PUSH_LOWERED_OFFSETS(
             "these groups had read beyond the records that both clusters are known to have, and continue at a lower offset on the target: {offsets}"),
     PUSH_OFFSETS_NOT_RESTORED(

@@ -1,4 +1,5 @@
 package io.kagami.broker.api.share;
+import org.apache.kafka.common.requests.ShareRequestMetadata;
 
 import io.kagami.broker.api.fetch.FetchReader;
 import io.kagami.broker.core.share.Acquisition;
@@ -62,7 +63,7 @@ final class WaitingShareFetch {
         this.deadlineMs = context.leader().nowMs() + Math.max(0, request.maxWaitMs());
     }
 
-    /** The result has the partitions with records or an error. Call it once, from any thread. */
+    /** The result has the partitions with records or an error, or else those of a new session. Call it once, from any thread. */
     CompletableFuture<Map<TopicIdPartition, PartitionData>> start() {
         onConnection(this::look);
         return result;
@@ -94,7 +95,8 @@ final class WaitingShareFetch {
             readers.forEach((key, reader) -> read(key, reader, () -> acquire(key, reader)));
         }
         if (leftMs <= 0 || !found.isEmpty() || readers.isEmpty() || request.maxRecords() <= 0) {
-            result.complete(found);
+if (found.isEmpty() && request.shareSessionEpoch() == ShareRequestMetadata.INITIAL_EPOCH) { readers.keySet().forEach(key -> found.put(key, empty(key))); }
+result.complete(found);
         } else {
             await(readers.values(), Math.min(leftMs, LOOK_MS));
         }

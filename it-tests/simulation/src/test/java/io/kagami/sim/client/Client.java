@@ -93,15 +93,13 @@ public final class Client {
     }
 
     /** As a consumer, it rejects invalid batches. Only a node with fresh damage may send them. */
-    Records.Fetched verified(Records.Fetched fetched) {
-        try {
-            fetched.batches().forEach(RecordBatch::ensureValid);
-            return fetched;
-        } catch (CorruptRecordException e) {
+    Records.Fetched verified(Records.Fetched fetched) { verify(fetched.leader(), fetched.batches()); return fetched; }
+
+void verify(int node, List<? extends RecordBatch> batches) { try { batches.forEach(RecordBatch::ensureValid); } catch (CorruptRecordException e) {
             Violation.require(
-                    world.node(fetched.leader()).hasFreshDamage(),
+                    world.node(node).hasFreshDamage(),
                     Invariant.CONSISTENCY,
-                    () -> "Node " + fetched.leader() + " serves a corrupt batch: " + e.getMessage());
+                    () -> "Node " + node + " serves a corrupt batch: " + e.getMessage());
             throw new RequestFailed(Errors.CORRUPT_MESSAGE, e.getMessage());
         }
     }

@@ -44,6 +44,7 @@ final class LifecycleSwarm {
     private final Remedies remedies;
     private final ReadBack readBack;
     private final Group group;
+private final ShareQueue queue;
     private final KagamiProducer probe;
     private final boolean brief;
     private boolean faultsRun;
@@ -63,6 +64,7 @@ final class LifecycleSwarm {
         this.remedies = new Remedies(world, history, commands);
         this.readBack = new ReadBack(world, history);
         this.group = new Group(world, history, traffic);
+this.queue = new ShareQueue(world, history, traffic);
         this.probe = new KagamiProducer(world, history, Write.Kind.IDEMPOTENT);
         world.target.faults =
                 request -> sourceAudit.onRequest(request) ? sourceFaults.onChange(request) : WriteFault.NONE;
@@ -200,6 +202,7 @@ final class LifecycleSwarm {
                     new SourceProducer(world, history, traffic, kind)::step);
         }
         traffic.start(group.applications.client.process(), group::step);
+queue.workers.forEach(worker -> traffic.start(worker.client.process(), worker::step));
         if (world.pipelines != null) {
             world.mirror.run(SETTLE_MS / 2 + random.nextInt(STEP_MS_MAX));
         }
@@ -314,6 +317,7 @@ final class LifecycleSwarm {
         long mirroredId = readBack.check(name);
         if (!world.role(name).isWritable()) {
             LifecycleWorld.partitions(name).forEach(group::consumeOnSource);
+LifecycleWorld.partitions(name).forEach(queue::consumeOnSource);
             return;
         }
         long id = probe.newProducerId();
@@ -326,6 +330,7 @@ final class LifecycleSwarm {
                 group.consumeOnKagami(partition);
                 return null;
             });
+queue.finish(partition);
         }
     }
 }

@@ -28,6 +28,7 @@ import java.util.stream.Stream;
  * @param evictsFiles whether the files of segments are closed between the steps
  * @param keepsCut whether the mirror begins with {@code failover.consistent=true}
  * @param pipelines null without them
+ * @param copiesAcknowledgements whether the mirror has {@code groups.share.acknowledgements=true}
  */
 record Mix(
         int nodes,
@@ -42,8 +43,7 @@ record Mix(
         Set<Threshold> lowered,
         boolean evictsFiles,
         int segmentMs,
-        boolean keepsCut,
-        PipelineMix pipelines) {
+        boolean keepsCut, PipelineMix pipelines, boolean copiesAcknowledgements) {
 
     /** What a brief seed does before its failover. Some of these commands cost the cut. */
     private static final List<Command> BRIEF = List.of(
@@ -86,7 +86,7 @@ record Mix(
                 random.nextBoolean(),
                 pick(random, List.of(3_000, 600_000)),
                 hasPipelines || random.nextInt(3) == 0,
-                hasPipelines ? PipelineMix.draw(random, 4) : null);
+                hasPipelines ? PipelineMix.draw(random, 4) : null, random.nextBoolean());
     }
 
     /** For a seed that spends its time before and during a failover of the whole mirror. */
@@ -110,7 +110,7 @@ record Mix(
                 random.nextBoolean(),
                 pick(random, List.of(3_000, 600_000)),
                 true,
-                PipelineMix.draw(random, 1));
+                PipelineMix.draw(random, 1), random.nextBoolean());
     }
 
     static <T> T pick(RandomGenerator random, List<T> choices) {
@@ -133,7 +133,8 @@ record Mix(
                 "1",
                 "mirror.state.topic.num.partitions",
                 "1"));
-        if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
+        settings.putAll(ShareQueue.SETTINGS);
+if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
             settings.putAll(Corruption.SETTINGS);
         }
         if (pipelines != null) {

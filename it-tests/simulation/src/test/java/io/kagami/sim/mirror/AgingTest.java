@@ -1,4 +1,5 @@
 package io.kagami.sim.mirror;
+import io.kagami.mirror.core.group.ShareState;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -129,6 +130,7 @@ class AgingTest {
         MirrorWorld.simulate(1, 3, SETTINGS, started -> {
             world = started;
             source = world.source;
+source.shares.enable();
             source.create("t", PARTITIONS);
             world.startMirror();
             for (int round = 0; round < rounds; round++) {
@@ -148,7 +150,7 @@ class AgingTest {
         source.log(topic, 0).appendBatch(1, 10);
         source.groups.commit("job-" + round, topic, 0, 1, -1);
         source.create("unmirrored-" + round, 1);
-        source.groups.shareGroups.add("workers-" + round);
+        source.shares.state("workers-" + round, "t", 0).acknowledge(Map.of(0L, ShareState.Delivery.ACKNOWLEDGED), 0);
         for (int partition = 0; partition < PARTITIONS; partition++) {
             SourceLog log = source.log("t", partition);
             replaceRecords(log);
@@ -164,7 +166,7 @@ class AgingTest {
         world.applications.commit("console-" + round, "t", 0, source.log("t", 0).start);
 
         source.groups.committed.keySet().removeIf(group -> group.startsWith("job-"));
-        source.groups.shareGroups.clear();
+        source.shares.clear();
         source.topics.keySet().retainAll(List.of("t"));
         source.old = null;
         ok(world.operator.stop(topic, Permit.FORCE));

@@ -351,16 +351,4 @@ class GroupOffsetsTest {
             commitOnSource("moved", "t0", 1);
             world.run(ROUND_MS);
             assertThat(offset("moved", "t0")).isEqualTo(1);
-        });
-    }
-
-    @Test
-    void shareGroupsAreNamed() {
-        simulate(() -> {
-            source.shareGroups.add("workers");
-            assertThat(stop("t0", Permit.DRAIN))
-                    .contains(StatusCode.SHARE_GROUPS.of("workers").text());
-            assertThat(differences()).containsExactly(StatusCode.SHARE_GROUPS.of("workers"));
-        });
-    }
-}
+        }); } }

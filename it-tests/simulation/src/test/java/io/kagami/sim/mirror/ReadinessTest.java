@@ -1,4 +1,6 @@
 package io.kagami.sim.mirror;
+import org.apache.kafka.common.protocol.ApiKeys;
+import io.kagami.mirror.core.group.ShareState;
 
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Notices.notice;
@@ -262,45 +264,40 @@ class ReadinessTest {
         });
     }
 
-    private static List<Notice> addUnsupportedGroups(MirrorWorld world) {
-        world.source.groups.commit("counts", "t0", 0, 1, -1);
-        world.source.groups.streamsGroups.add("counts");
-        world.source.groups.shareGroups.add("workers");
-        return List.of(StatusCode.SHARE_GROUPS.of("workers"), StatusCode.STREAMS_GROUPS.of("counts"));
-    }
+    private static List<Notice> addShareGroup(MirrorWorld world) {
+ world.source.shares.enable();
+ world.source.shares.state("workers", "t0", 0).acknowledge(Map.of(0L, ShareState.Delivery.AVAILABLE, 1L, ShareState.Delivery.ACKNOWLEDGED), 0);
+ return List.of(StatusCode.SHARE_REPEATS.of(1, "workers"));
+}
 
-    private static List<Notice> groupWarnings(MirrorWorld world) {
+private static List<Notice> groupWarnings(MirrorWorld world) {
         return checked(world, Severity.WARNING).stream()
                 .map(notice -> notice.with("sync", null))
                 .toList();
     }
 
     @Test
-    void planCheckAndDrainNameGroupsThatCannotRunOnTheDestination() {
-        simulate(world -> {
-            List<Notice> groups = addUnsupportedGroups(world);
-            mirror(world, "t0", "t1");
+    void planCheckAndDrainNameWhatShareGroupsWouldLack() {
+ simulate(world -> {
+  world.source.versionsMax.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1);
+  world.source.groups.commit("counts", "t0", 0, 1, -1);
+  world.source.groups.streamsGroups.add("counts");
+  world.source.groups.configs.put("workers", Map.of("errors.deadletterqueue.topic.name", "failed"));
+  Notice repeats = addShareGroup(world).get(0);
+  Notice deadLetters = StatusCode.DEAD_LETTER_QUEUES.of("workers");
+  mirror(world, "t0", "t1");
 
-            assertThat(planWarnings(world)).containsAll(groups);
-            assertThat(world.operator.cli("mirrors", "--plan", "--mirror", "m").out())
-                    .contains("a failover is at risk");
-            assertThat(groupWarnings(world)).isEqualTo(groups);
-            assertThat(ok(world.operator.drain("t0", 30_000)).topics().get(0).errorMessage())
-                    .contains(Notice.join(groups));
-            assertThat(world.committed("counts", "t0", 0)).isEqualTo(1);
+  assertThat(planWarnings(world)).contains(deadLetters);
+  assertThat(groupWarnings(world)).containsExactly(repeats, deadLetters);
+  assertThat(ok(world.operator.drain("t0", 30_000)).topics().get(0).errorMessage()).contains(repeats.text(), deadLetters.text());
+  assertThat(world.committed("counts", "t0", 0)).isEqualTo(1);
+ });
+}
 
-            world.source.groups.streamsGroups.clear();
-            world.run(3_000);
-            world.source.stopAll();
-            world.crash(false);
-            assertThat(groupWarnings(world)).contains(groups.get(0)).doesNotContain(groups.get(1));
-        });
-    }
-
-    @Test
+@Test
     void aNewCoordinatorWithoutASourceNamesThoseGroupsAndClaimsNoOffsetAge() {
         simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
-            List<Notice> groups = addUnsupportedGroups(world);
+            List<Notice> groups = addShareGroup(world);
             mirror(world, "t0");
             world.source.stopAll();
             world.failOver("__mirror_state", 0);

@@ -55,7 +55,7 @@ record SourceApis(Source source, int self) {
                     .setHost(source.nodes.get(id).host())
                     .setPort(SourceBroker.PORT);
         } else if (request instanceof ListGroupsRequestData) {
-            return source.groups.list(self);
+            return source.groups.list(self, source.shares.list(self)); } else if (SourceShareGroups.serves(request)) { return source.shares.respond(self, request);
         } else if (request instanceof OffsetFetchRequestData offsets) {
             return source.groups.fetch(self, offsets);
         } else if (request instanceof DescribeConfigsRequestData configs) {

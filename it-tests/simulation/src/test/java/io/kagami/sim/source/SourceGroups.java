@@ -50,7 +50,7 @@ public final class SourceGroups {
     /** A partition for which the group has committed in an open transaction. */
     public final Map<String, At> pending = new TreeMap<>();
 
-    public final Set<String> shareGroups = new TreeSet<>();
+    
     /** Those of {@link #committed} that use the streams protocol. */
     public final Set<String> streamsGroups = new TreeSet<>();
 
@@ -178,7 +178,7 @@ public final class SourceGroups {
         return result;
     }
 
-    ListGroupsResponseData list(int node) {
+    ListGroupsResponseData list(int node, List<ListedGroup> others) {
         requests++;
         ListGroupsResponseData body = new ListGroupsResponseData();
         Set<String> all = new TreeSet<>(committed.keySet());
@@ -197,8 +197,7 @@ public final class SourceGroups {
                                 .setGroupState(active.contains(group) ? "Stable" : "Empty"));
             }
         }
-        shareGroups.stream().filter(group -> coordinator(group) == node).forEach(group -> body.groups()
-                .add(new ListedGroup().setGroupId(group).setGroupType("share")));
+        body.groups().addAll(others);
         body.groups().removeIf(group -> denied.contains(group.groupId()));
         return body;
     }
@@ -283,7 +282,7 @@ public final class SourceGroups {
         return body;
     }
 
-    private Errors refusal(int node, String group) {
+    Errors refusal(int node, String group) {
         if (denied.contains(group)) {
             return Errors.GROUP_AUTHORIZATION_FAILED;
         }

@@ -28,6 +28,8 @@ public enum Invariant {
     GROUP_OFFSETS,
     /** A group on a forwarded topic starts only when it has no members on the source, and at the offset where it has stopped there. */
     GROUP_MOVES,
+    /** A share group skips no record, locks none for two members under one leader, and gets none again whose acknowledgement the same cluster has confirmed. */
+    SHARE_DELIVERY,
     /** A follower serves only committed records, none while a truncation is pending, and never resets a consumer's offset. */
     FOLLOWER_READS,
     /** A mirrored batch has the offsets and bytes that the source served, and follows the batch that it followed there. */

@@ -1,0 +1,229 @@
+package io.kagami.sim.mirror;
+import java.util.ArrayList;
+import org.apache.kafka.common.protocol.Errors;
+import java.util.stream.IntStream;
+import java.util.List;
+import java.util.stream.LongStream;
+import java.util.Map;
+import org.junit.jupiter.params.ParameterizedTest;
+import io.kagami.sim.client.ShareMember;
+import java.util.SortedMap;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.source.Target;
+import org.junit.jupiter.api.Test;
+import org.apache.kafka.common.TopicPartition;
+import io.kagami.sim.source.Transactions;
+import java.util.TreeMap;
+import org.junit.jupiter.params.provider.ValueSource;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import io.kagami.mirror.core.group.ShareState;
+import io.kagami.sim.client.ShareMember.Delivery;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import io.kagami.mirror.core.Permit;
+/** The share group q reads tin, which has 30 records, and writes tout. */
+class ShareGroupsTest {
+    private static final long ROUND_MS = 3_000;
+    private static final TopicPartition INPUT = new TopicPartition("tin", 0);
+    private static final String OPT_IN = "groups.share.acknowledgements";
+
+    private MirrorWorld world;
+    private SourceLog input;
+    private SourceLog output;
+    private ShareMember member;
+
+    private void simulate(int nodes, Map<String, String> configs, Runnable scenario) {
+        MirrorWorld.simulate(1, nodes, Map.of("mirror.state.topic.num.partitions", "1", "offsets.topic.num.partitions", "1"), started -> {
+            world = started;
+            world.source.holes = 0;
+            new Target(world.source);
+            new Transactions(world.source);
+            world.source.shares.enable();
+            world.configs.put("groups.sync.interval.ms", "1000");
+            world.configs.putAll(configs);
+            input = world.source.create("tin", 1).partitions.get(0);
+            output = world.source.create("tout", 1).partitions.get(0);
+            IntStream.range(0, 30).forEach(i -> input.appendBatch(1, 10));
+            output.appendBatch(1, 10);
+            member = new ShareMember(world.applications.client, "q", "a");
+            world.startMirror();
+            world.awaitEqual();
+            scenario.run();
+        });
+    }
+
+    private void simulateWhole(Runnable scenario) {
+        simulate(1, Map.of(OPT_IN, "true"), scenario);
+    }
+
+    /** Accepts the offsets from {@code first} below {@code end} on the source, and waits for the sync. */
+    private void acceptOnSource(long first, long end) {
+        Map<Long, ShareState.Delivery> results = new TreeMap<>();
+        LongStream.range(first, end).forEach(offset -> results.put(offset, ShareState.Delivery.ACKNOWLEDGED));
+        world.source.shares.state("q", "tin", 0).acknowledge(results, input.epoch);
+        world.run(2 * ROUND_MS);
+    }
+
+    private void failOver(Permit... permits) {
+        world.source.stopAll();
+        ok(world.operator.stop("all", permits));
+    }
+
+    private List<Delivery> fetch(ShareMember by) {
+        return world.applications.retry(() -> {
+            by.join("tin");
+            return by.fetch(INPUT, 500, false, 2_000);
+        });
+    }
+
+    private void accept(ShareMember by, List<Delivery> deliveries, boolean last) {
+        SortedMap<Long, AcknowledgeType> results = new TreeMap<>();
+        deliveries.forEach(each -> results.put(each.offset(), AcknowledgeType.ACCEPT));
+        assertThat(by.acknowledge(results, last)).isEqualTo(Errors.NONE);
+    }
+
+    /** Consumes everything on Kagami. */
+    private List<Long> pending() {
+        List<Long> offsets = new ArrayList<>();
+        for (List<Delivery> some = fetch(member); !some.isEmpty(); some = fetch(member)) {
+            some.forEach(each -> offsets.add(each.offset()));
+            accept(member, some, true);
+        }
+        member.leave();
+        return offsets;
+    }
+
+    private static List<Long> offsets(long... bounds) {
+        return IntStream.range(0, bounds.length / 2).boxed().flatMap(i -> LongStream.range(bounds[2 * i], bounds[2 * i + 1]).boxed()).toList();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aFailoverKeepsTheAcknowledgements(boolean consistent) {
+        simulate(1, Map.of(OPT_IN, "true", "failover.consistent", Boolean.toString(consistent)), () -> {
+            acceptOnSource(0, 5);
+            acceptOnSource(6, 10);
+            acceptOnSource(10, 20);
+            failOver(consistent ? new Permit[] {Permit.CONSISTENT} : new Permit[0]);
+
+            assertThat(pending()).isEqualTo(offsets(5, 6, 20, 30));
+            assertThat(member.position(INPUT).lag()).isZero();
+        });
+    }
+
+    @Test
+    void aFailoverRepeatsTheRecordsWhoseOutputIsNotMirrored() {
+        simulateWhole(() -> {
+            acceptOnSource(1, 10);
+            ok(world.operator.alter("throttle.rate", "1"));
+            world.run(ROUND_MS);
+            IntStream.range(0, 100).forEach(i -> output.appendBatch(1, 500));
+            acceptOnSource(10, 20);
+            assertThat(member.position(INPUT).lag()).isEqualTo(11);
+            failOver();
+
+            assertThat(pending()).isEqualTo(offsets(0, 1, 10, 30));
+        });
+    }
+
+    @Test
+    void anAcknowledgementOfALostRecordDoesNotCountForItsSuccessor() {
+        simulateWhole(() -> {
+            ok(world.operator.alter("throttle.rate", "1"));
+            world.run(ROUND_MS);
+            IntStream.range(0, 100).forEach(i -> input.appendBatch(1, 500));
+            acceptOnSource(1, 130);
+            assertThat(world.log("tin", 0).end()).isLessThan(120);
+            failOver(Permit.LATEST_OFFSETS);
+            long successor = world.applications.produce("tin", 0);
+
+            assertThat(pending()).containsExactly(0L, successor);
+        });
+    }
+
+    @Test
+    void aShareCoordinatorThatFailsFirstRewindsNothing() {
+        simulateWhole(() -> {
+            acceptOnSource(0, 20);
+            world.source.shares.coordinatorAvailable = false;
+            world.run(2 * ROUND_MS);
+            failOver();
+
+            assertThat(pending()).isEqualTo(offsets(20, 30));
+        });
+    }
+
+    @Test
+    void aGroupWithoutAnAcknowledgementSkipsNothingAndIsNamed() {
+        simulateWhole(() -> {
+            world.source.shares.state("q", "tin", 0);
+            world.run(2 * ROUND_MS);
+            failOver();
+
+            assertThat(Stops.receipt(world, "tin").differences()).contains(StatusCode.SHARE_REPEATS.of(30, "q").text());
+            assertThat(pending()).isEqualTo(offsets(0, 30));
+        });
+    }
+
+    @Test
+    void aGroupOfAnotherTypeOnTheDestinationStopsTheDrain() {
+        simulateWhole(() -> {
+            world.applications.commit("q", "tin", 0, 3);
+            acceptOnSource(0, 20);
+
+            assertThat(Operator.errorOf(world.operator.drain("tin", 8_000))).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
+            assertThat(world.committed("q", "tin", 0)).isEqualTo(3);
+        });
+    }
+
+    @Test
+    void aHandoverToAGroupOfAnotherTypeIsRefusedWhileTheTopicIsWritable() {
+        simulateWhole(() -> {
+            acceptOnSource(0, 20);
+            ok(world.operator.drain("tin", 30_000));
+            pending();
+            world.source.shares.clear();
+            world.source.groups.commit("q", "tout", 0, 1, -1);
+            ok(world.operator.push("tin"));
+
+            assertThat(world.operator.handOver("tin", 30_000).topics().get(0).causes()).anyMatch(cause -> cause.is(StatusCode.HANDOVER_GROUP_TYPES));
+            assertThat(world.writable("tin", 0)).isTrue();
+        });
+    }
+
+    @Test
+    void anExpiredLockWakesAFetchAndANewLeaderKnowsTheAcknowledgements() {
+        simulate(3, Map.of(OPT_IN, "true"), () -> {
+            acceptOnSource(0, 20);
+            failOver();
+            ShareMember other = new ShareMember(world.applications.client, "q", "b");
+            assertThat(fetch(member)).hasSize(10);
+            assertThat(fetch(other)).isEmpty();
+            world.run(25_000);
+
+            List<Delivery> again = other.fetch(INPUT, 500, false, 8_000);
+            assertThat(again).hasSize(10).allMatch(each -> each.count() == 2);
+            accept(other, again.subList(1, 9), false);
+            world.failOver("tin", 0);
+            assertThat(pending()).containsExactly(20L, 29L);
+        });
+    }
+
+    @Test
+    void abortedRecordsAndMarkersAreNotDeliveredAndLeaveNoLag() {
+        simulateWhole(() -> {
+            acceptOnSource(0, 30);
+            failOver();
+            member.configure(Map.of("share.isolation.level", "read_committed"));
+            world.applications.end(world.applications.begin("aborts", "tin", 0), false);
+            Applications.Transaction open = world.applications.begin("commits", "tin", 0);
+            assertThat(pending()).isEmpty();
+
+            world.applications.end(open, true);
+            assertThat(pending()).containsExactly(open.firstOffset());
+            assertThat(member.position(INPUT).lag()).isZero();
+        });
+    }
+}
