@@ -255,4 +255,11 @@ class AdoptionPlanTest {
             assertThatThrownBy(() -> Journal.parse(cut)).isInstanceOf(IllegalArgumentException.class);
         }
     }
+
+@Test
+void theLossOfShareGroupOffsetsIsSaid() {
+ assertThat(plan(Map.of()).notes()).isEmpty();
+ topic("__share_group_state", ID, Map.of(), of(0, 1, 1));
+ assertThat(plan(Map.of()).notes()).containsExactly(AdoptionPlan.SHARE_GROUPS_NOTE);
+}
 }

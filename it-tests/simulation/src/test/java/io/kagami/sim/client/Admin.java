@@ -1,4 +1,6 @@
 package io.kagami.sim.client;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 
 import java.util.List;
 import java.util.Map;
@@ -39,7 +41,15 @@ public final class Admin {
                 .forEach(result -> RequestFailed.check(result.errorCode(), result.errorMessage()));
     }
 
-    public void deleteTopic(String name) {
+    /** For all client IDs. */
+public void setDefaultQuota(String key, double value) {
+ var entry = new AlterClientQuotasRequestData.EntryData()
+   .setEntity(List.of(new AlterClientQuotasRequestData.EntityData().setEntityType("client-id").setEntityName(null)))
+   .setOps(List.of(new AlterClientQuotasRequestData.OpData().setKey(key).setValue(value)));
+ RequestFailed.check(client.sendToAny(new AlterClientQuotasRequestData().setEntries(List.of(entry)), AlterClientQuotasResponseData.class).entries().get(0).errorCode(), key);
+}
+
+public void deleteTopic(String name) {
         DeleteTopicsRequestData request = new DeleteTopicsRequestData()
                 .setTimeoutMs(TIMEOUT_MS)
                 .setTopics(List.of(new DeleteTopicsRequestData.DeleteTopicState().setName(name)));

@@ -50,7 +50,7 @@ final class ShareQueue {
     /** The records that a member has accepted or rejected, whether or not that was confirmed. */
     private final Set<String> processed = new HashSet<>();
 
-    private final Map<Period, Set<String>> confirmed = new HashMap<>();
+    private final Map<Period, Set<Long>> confirmed = new HashMap<>();
     private final List<Held> held = new ArrayList<>();
 
     ShareQueue(LifecycleWorld world, History history, Traffic traffic) {
@@ -148,7 +148,7 @@ final class ShareQueue {
         /** @param eager whether it accepts everything at once */
         private void consume(TopicPartition partition, boolean eager) {
             Period period = period(partition);
-            Set<String> confirmedBefore = Set.copyOf(confirmed.getOrDefault(period, Set.of()));
+            Set<Long> confirmedBefore = Set.copyOf(confirmed.getOrDefault(period, Set.of()));
             int tenure = tenure(partition);
             long askedAtMs = world.nowMs();
             member.join(partition.topic());
@@ -160,33 +160,33 @@ final class ShareQueue {
             world.simulated.sleep(eager ? 0 : world.random.nextInt(HOLD_MS_MAX));
             held.remove(own);
             SortedMap<Long, AcknowledgeType> results = new TreeMap<>();
-            Set<String> names = new HashSet<>();
+            Set<Long> done = new HashSet<>();
             for (Delivery each : own.deliveries()) {
                 int choice = eager || each.count() > 2 ? 0 : world.random.nextInt(8);
                 if (choice < 7) {
                     results.put(each.offset(), choice < 4 ? AcknowledgeType.ACCEPT : choice < 5 ? AcknowledgeType.REJECT : AcknowledgeType.RELEASE);
                 }
                 if (choice < 5 && each.record() != null) {
-                    names.add(Write.nameOf(each.record()));
+                    processed.add(Write.nameOf(each.record())); done.add(each.offset());
                 }
             }
-            processed.addAll(names);
+            
             Errors error = member.acknowledge(results, true);
             if (period != null && period.equals(period(partition))) {
                 world.require(own.takenAway().isEmpty() || tenure != tenure(partition) || world.nowMs() - askedAtMs >= LOCK_MS || mayLoseState(),
                     Invariant.SHARE_DELIVERY, () -> "Two members have locked " + own.takenAway() + " of " + partition);
-                if (error == Errors.NONE && !names.isEmpty()) {
-                    confirmed.computeIfAbsent(period, any -> new HashSet<>()).addAll(names);
+                if (error == Errors.NONE && !done.isEmpty()) {
+                    confirmed.computeIfAbsent(period, any -> new HashSet<>()).addAll(done);
                     world.outcomes.accept(Outcome.SHARE_ACKNOWLEDGEMENT);
                 }
             }
             member.leave();
         }
 
-        private void judge(Held own, Set<String> confirmedBefore) {
+        private void judge(Held own, Set<Long> confirmedBefore) {
             for (Delivery each : own.deliveries()) {
                 String name = each.record() == null ? null : Write.nameOf(each.record());
-                world.require(name == null || !confirmedBefore.contains(name) || mayLoseState(), Invariant.SHARE_DELIVERY,
+                world.require(!confirmedBefore.contains(each.offset()) || mayLoseState(), Invariant.SHARE_DELIVERY,
                     () -> history.write(name) + " is delivered again at " + each.offset() + " after its acknowledgement was confirmed");
                 held.stream()
                     .filter(other -> own.period().equals(other.period()) && other.deliveries().stream().anyMatch(earlier -> earlier.offset() == each.offset() && earlier.count() <= each.count()))

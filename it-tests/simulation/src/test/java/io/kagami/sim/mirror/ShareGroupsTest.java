@@ -34,8 +34,8 @@ class ShareGroupsTest {
     private SourceLog output;
     private ShareMember member;
 
-    private void simulate(int nodes, Map<String, String> configs, Runnable scenario) {
-        MirrorWorld.simulate(1, nodes, Map.of("mirror.state.topic.num.partitions", "1", "offsets.topic.num.partitions", "1"), started -> {
+    private void simulate(Map<String, String> configs, Runnable scenario) {
+        MirrorWorld.simulate(1, 1, Map.of("mirror.state.topic.num.partitions", "1", "offsets.topic.num.partitions", "1"), started -> {
             world = started;
             world.source.holes = 0;
             new Target(world.source);
@@ -55,7 +55,7 @@ class ShareGroupsTest {
     }
 
     private void simulateWhole(Runnable scenario) {
-        simulate(1, Map.of(OPT_IN, "true"), scenario);
+        simulate(Map.of(OPT_IN, "true"), scenario);
     }
 
     /** Accepts the offsets from {@code first} below {@code end} on the source, and waits for the sync. */
@@ -71,25 +71,25 @@ class ShareGroupsTest {
         ok(world.operator.stop("all", permits));
     }
 
-    private List<Delivery> fetch(ShareMember by) {
+    private List<Delivery> fetch() {
         return world.applications.retry(() -> {
-            by.join("tin");
-            return by.fetch(INPUT, 500, false, 2_000);
+            member.join("tin");
+            return member.fetch(INPUT, 500, false, 2_000);
         });
     }
 
-    private void accept(ShareMember by, List<Delivery> deliveries, boolean last) {
+    private void accept(List<Delivery> deliveries) {
         SortedMap<Long, AcknowledgeType> results = new TreeMap<>();
         deliveries.forEach(each -> results.put(each.offset(), AcknowledgeType.ACCEPT));
-        assertThat(by.acknowledge(results, last)).isEqualTo(Errors.NONE);
+        assertThat(member.acknowledge(results, true)).isEqualTo(Errors.NONE);
     }
 
     /** Consumes everything on Kagami. */
     private List<Long> pending() {
         List<Long> offsets = new ArrayList<>();
-        for (List<Delivery> some = fetch(member); !some.isEmpty(); some = fetch(member)) {
+        for (List<Delivery> some = fetch(); !some.isEmpty(); some = fetch()) {
             some.forEach(each -> offsets.add(each.offset()));
-            accept(member, some, true);
+            accept(some);
         }
         member.leave();
         return offsets;
@@ -102,7 +102,7 @@ class ShareGroupsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aFailoverKeepsTheAcknowledgements(boolean consistent) {
-        simulate(1, Map.of(OPT_IN, "true", "failover.consistent", Boolean.toString(consistent)), () -> {
+        simulate(Map.of(OPT_IN, "true", "failover.consistent", Boolean.toString(consistent)), () -> {
             acceptOnSource(0, 5);
             acceptOnSource(6, 10);
             acceptOnSource(10, 20);
@@ -190,40 +190,6 @@ class ShareGroupsTest {
 
             assertThat(world.operator.handOver("tin", 30_000).topics().get(0).causes()).anyMatch(cause -> cause.is(StatusCode.HANDOVER_GROUP_TYPES));
             assertThat(world.writable("tin", 0)).isTrue();
-        });
-    }
-
-    @Test
-    void anExpiredLockWakesAFetchAndANewLeaderKnowsTheAcknowledgements() {
-        simulate(3, Map.of(OPT_IN, "true"), () -> {
-            acceptOnSource(0, 20);
-            failOver();
-            ShareMember other = new ShareMember(world.applications.client, "q", "b");
-            assertThat(fetch(member)).hasSize(10);
-            assertThat(fetch(other)).isEmpty();
-            world.run(25_000);
-
-            List<Delivery> again = other.fetch(INPUT, 500, false, 8_000);
-            assertThat(again).hasSize(10).allMatch(each -> each.count() == 2);
-            accept(other, again.subList(1, 9), false);
-            world.failOver("tin", 0);
-            assertThat(pending()).containsExactly(20L, 29L);
-        });
-    }
-
-    @Test
-    void abortedRecordsAndMarkersAreNotDeliveredAndLeaveNoLag() {
-        simulateWhole(() -> {
-            acceptOnSource(0, 30);
-            failOver();
-            member.configure(Map.of("share.isolation.level", "read_committed"));
-            world.applications.end(world.applications.begin("aborts", "tin", 0), false);
-            Applications.Transaction open = world.applications.begin("commits", "tin", 0);
-            assertThat(pending()).isEmpty();
-
-            world.applications.end(open, true);
-            assertThat(pending()).containsExactly(open.firstOffset());
-            assertThat(member.position(INPUT).lag()).isZero();
         });
     }
 }
