@@ -1,5 +1,4 @@
 package io.kagami.protocol;
-import java.util.List;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,6 +8,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
+import java.util.List;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.junit.jupiter.api.Test;
@@ -31,12 +31,12 @@ class ApiVersionsAnswerTest {
         assertThat(answer.apiKeys()).hasSize(PUBLIC);
         assertThat(answer.apiKeys().find((short) 0).minVersion()).isZero();
         assertThat(answer.apiKeys().find((short) 0).maxVersion()).isEqualTo((short) 13);
-        assertThat(answer.supportedFeatures()).hasSize(2);
+        assertThat(answer.supportedFeatures()).hasSize(4);
         assertThat(answer.finalizedFeatures().find("group.version").maxVersionLevel())
                 .isEqualTo((short) 1);
         assertThat(answer.finalizedFeatures().find("transaction.version").maxVersionLevel())
                 .isEqualTo((short) 2);
-        assertThat(answer.finalizedFeaturesEpoch()).isZero();
+        assertThat(answer.finalizedFeaturesEpoch()).isPositive();
     }
 
     @Test
@@ -116,15 +116,16 @@ class ApiVersionsAnswerTest {
         assertThat(server.writeOutbound(new Response(null, null))).isFalse();
     }
 
-@Test
-void shareGroupsAndStreamsGroupsAreEnabledByTheUpgrade() {
- ApiVersionsResponseData before = ApiVersionsAnswer.build((short) 4, request("java"), "c", 1, false);
- ApiVersionsResponseData after = ApiVersionsAnswer.build((short) 4, request("java"), "c", 1, true);
- for (String feature : List.of("share.version", "streams.version")) {
-  assertThat(before.supportedFeatures().find(feature).maxVersion()).isEqualTo((short) 1);
-  assertThat(before.finalizedFeatures().find(feature)).isNull();
-  assertThat(after.finalizedFeatures().find(feature).maxVersionLevel()).isEqualTo((short) 1);
- }
- assertThat(after.finalizedFeaturesEpoch()).isGreaterThan(before.finalizedFeaturesEpoch());
-}
+    @Test
+    void shareGroupsAndStreamsGroupsAreEnabledByTheUpgrade() {
+        ApiVersionsResponseData before = ApiVersionsAnswer.build((short) 4, request("java"), "c", 1, false);
+        ApiVersionsResponseData after = ApiVersionsAnswer.build((short) 4, request("java"), "c", 1, true);
+        for (String feature : List.of("share.version", "streams.version")) {
+            assertThat(before.supportedFeatures().find(feature).maxVersion()).isEqualTo((short) 1);
+            assertThat(before.finalizedFeatures().find(feature)).isNull();
+            assertThat(after.finalizedFeatures().find(feature).maxVersionLevel())
+                    .isEqualTo((short) 1);
+        }
+        assertThat(after.finalizedFeaturesEpoch()).isGreaterThan(before.finalizedFeaturesEpoch());
+    }
 }

@@ -88,7 +88,12 @@ public final class GroupConfigs {
             values.add(BrokerValues.value(
                     key.key(), TopicConfigs.printed(key.key(), own, key.type()), ConfigSource.GROUP_CONFIG));
         }
-        values.addAll(BrokerValues.of(cluster, context).all(key.brokerKey()));
+        List<DescribeConfigsSynonym> ofBroker =
+                BrokerValues.of(cluster, context).all(key.brokerKey());
+        values.addAll(ofBroker);
+        if (ofBroker.isEmpty() && BrokerKey.byKey().containsKey(key.brokerKey())) {
+            values.add(BrokerValues.value(key.brokerKey(), key.defaultValue(), ConfigSource.DEFAULT_CONFIG));
+        }
         DescribeConfigsSynonym first = values.isEmpty()
                 ? BrokerValues.value(key.key(), key.defaultValue(), ConfigSource.DEFAULT_CONFIG)
                 : values.get(0);

@@ -31,7 +31,6 @@ import org.apache.kafka.clients.consumer.CooperativeStickyAssignor;
 import org.apache.kafka.clients.consumer.RangeAssignor;
 import org.apache.kafka.clients.consumer.SubscriptionPattern;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -99,7 +98,9 @@ class GroupMoveIT {
         assertThat(kagami.alarms()).isEmpty();
     }
 
-    @ParameterizedTest @ValueSource(strings = {"classic", "streams"}) void aStreamsApplicationWaitsAndContinuesAtTheSourcesOffsets(String protocol) {
+    @ParameterizedTest
+    @ValueSource(strings = {"classic", "streams"})
+    void aStreamsApplicationWaitsAndContinuesAtTheSourcesOffsets(String protocol) {
         forwardFrom(Sources.NEWEST);
         Fill.create(kagami.bootstrap(), "totals", 2, Map.of());
         List<Instance> before = List.of(java(source.bootstrap(), "totals", Map.of()));

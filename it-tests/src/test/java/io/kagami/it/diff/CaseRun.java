@@ -45,8 +45,11 @@ final class CaseRun {
             ApiKeys.DESCRIBE_TRANSACTIONS,
             ApiKeys.LIST_TRANSACTIONS,
             ApiKeys.LIST_CONFIG_RESOURCES,
-            ApiKeys.STREAMS_GROUP_DESCRIBE, ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
-            ApiKeys.CONSUMER_GROUP_DESCRIBE, ApiKeys.SHARE_GROUP_DESCRIBE, ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
+            ApiKeys.STREAMS_GROUP_DESCRIBE,
+            ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
+            ApiKeys.CONSUMER_GROUP_DESCRIBE,
+            ApiKeys.SHARE_GROUP_DESCRIBE,
+            ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
             ApiKeys.DESCRIBE_QUORUM);
 
     /** Where clients go by the order of an answer; elsewhere Kafka's is that of its hash maps. */

@@ -33,7 +33,8 @@ public final class Comparison {
             "produce.txt",
             "fetch.txt",
             "groups.txt",
-            "consumers.txt", "shares.txt",
+            "consumers.txt",
+            "shares.txt",
             "offsets.txt",
             "transactions.txt",
             "topics.txt",
@@ -41,9 +42,9 @@ public final class Comparison {
             "acls.txt");
 
     /** Files that other tests run, on brokers with other configs. */
-private static final List<String> ELSEWHERE = List.of("streams.txt");
+    private static final List<String> ELSEWHERE = List.of("streams.txt");
 
-/** What came of one case at one version. */
+    /** What came of one case at one version. */
     public record Outcome(String name, List<String> differences) {}
 
     private final int kafkaPort;
@@ -51,9 +52,12 @@ private static final List<String> ELSEWHERE = List.of("streams.txt");
     private final Allowed allowed;
     private final List<Case> cases = new ArrayList<>();
 
-    public Comparison(int kafkaPort, int kagamiPort) { this(kafkaPort, kagamiPort, FILES, "allowed.txt"); }
+    public Comparison(int kafkaPort, int kagamiPort) {
+        this(kafkaPort, kagamiPort, FILES, "allowed.txt");
+    }
 
-Comparison(int kafkaPort, int kagamiPort, List<String> files, String allowedFile) { this.allowed = new Allowed(allowedFile);
+    Comparison(int kafkaPort, int kagamiPort, List<String> files, String allowedFile) {
+        this.allowed = new Allowed(allowedFile);
         this.kafkaPort = kafkaPort;
         this.kagamiPort = kagamiPort;
         files.forEach(file -> cases.addAll(Case.read(file)));
@@ -110,7 +114,10 @@ Comparison(int kafkaPort, int kagamiPort, List<String> files, String allowedFile
 
     /** Lowest and highest versions of public APIs, and those where the encoding changes, that no case sends. */
     public Set<String> untried() {
-        Set<String> tried = new HashSet<>(); List<Case> everywhere = new ArrayList<>(cases); ELSEWHERE.forEach(file -> everywhere.addAll(Case.read(file))); for (Case each : everywhere) {
+        Set<String> tried = new HashSet<>();
+        List<Case> everywhere = new ArrayList<>(cases);
+        ELSEWHERE.forEach(file -> everywhere.addAll(Case.read(file)));
+        for (Case each : everywhere) {
             for (int run : each.runs(EVERY_VERSION)) {
                 each.steps().stream()
                         .filter(step -> step.api() != null)

@@ -43,12 +43,16 @@ public final class ApplicationProcess implements AutoCloseable {
         Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly, "end-" + dir.getFileName()));
     }
 
-    public boolean isAlive() { return process.isAlive(); }
+    public boolean isAlive() {
+        return process.isAlive();
+    }
 
-/** All that it has printed and logged so far. */
-public String output() { return Checkout.read(log); }
+    /** All that it has printed and logged so far. */
+    public String output() {
+        return Checkout.read(log);
+    }
 
-public void requireAlive() {
+    public void requireAlive() {
         if (!process.isAlive()) {
             throw new AssertionError("the application has ended with " + process.exitValue() + ", see " + log);
         }

@@ -34,11 +34,13 @@ public final class StreamsApp implements AutoCloseable {
     }
 
     /** @param protocol its group.protocol: classic or streams */
-public static StreamsApp start(String bootstrap, String name, String protocol) {
-return new StreamsApp(process(ClientProperties.of("bootstrap.servers", bootstrap).with("group.protocol", protocol), name), bootstrap);
-}
+    public static StreamsApp start(String bootstrap, String name, String protocol) {
+        return new StreamsApp(
+                process(ClientProperties.of("bootstrap.servers", bootstrap).with("group.protocol", protocol), name),
+                bootstrap);
+    }
 
-/** Starts only the process, with configs that override its own. */
+    /** Starts only the process, with configs that override its own. */
     public static ApplicationProcess process(ClientProperties config, String name) {
         try {
             Path dir = TestDirs.fresh("streams-" + name);

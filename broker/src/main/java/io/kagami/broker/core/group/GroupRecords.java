@@ -26,7 +26,8 @@ import java.util.Optional;
  * </pre>
  *
  * Written: version 3, and version 1 for an offset with an explicit expiry (its epoch is lost, as in Kafka). Read: all. Those of
- * consumer groups are in {@link ConsumerGroupRecords}, those of share groups in {@link ShareGroupRecords}, those of streams groups in {@link StreamsGroupRecords}; other key versions belong to newer kinds of groups and are passed over.
+ * consumer groups are in {@link ConsumerGroupRecords}, those of share groups in {@link ShareGroupRecords}, those of streams groups in {@link StreamsGroupRecords};
+ * other key versions belong to newer kinds of groups and are passed over.
  */
 public final class GroupRecords {
     private static final short OFFSET_KEY = 1;

@@ -726,8 +726,6 @@ public final class GroupShard implements Shard<Outcome> {
         return consumers.get(groupId);
     }
 
-    
-
     long groupBytes() {
         return groupBytes;
     }

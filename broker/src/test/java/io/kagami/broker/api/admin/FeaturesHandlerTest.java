@@ -39,9 +39,9 @@ class FeaturesHandlerTest {
         "transaction.version, 1, 95, 'Local controller 1 only supports version 2, which is fixed here.'",
         "group.version, 0, 95, 'Local controller 1 only supports version 1, which is fixed here.'",
         "share.version, 1, 0, ''",
-"streams.version, 1, 0, ''",
-"share.version, 2, 95, 'Local controller 1 only supports version 1, which is fixed here.'",
-"other.version, 2, 95, Local controller 1 does not support this feature."
+        "streams.version, 1, 0, ''",
+        "share.version, 2, 95, 'Local controller 1 only supports version 1, which is fixed here.'",
+        "other.version, 2, 95, Local controller 1 does not support this feature."
     })
     void featuresKeepTheirLevels(String feature, short level, short error, String reason) {
         UpdateFeaturesRequestData body = new UpdateFeaturesRequestData();

@@ -1,65 +1,83 @@
 package io.kagami.broker.api.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.api.HostPort;
+import io.kagami.broker.cluster.RaftCluster;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
+import io.kagami.broker.core.security.Access;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import io.kagami.broker.api.HostPort;
-import java.time.InstantSource;
-import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
-import java.util.Optional;
-import java.nio.file.Path;
-import io.kagami.broker.cluster.RaftCluster;
-import org.junit.jupiter.api.io.TempDir;
-import static org.assertj.core.api.Assertions.assertThat;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.Random;
-import java.util.stream.Stream;
-import java.util.stream.IntStream;
-import java.util.stream.Collectors;
-import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
-import io.kagami.broker.core.group.TaskKey.Role;
-import io.kagami.broker.core.group.GroupShard.StreamsReply;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
-import io.kagami.broker.core.security.Access;
+import org.junit.jupiter.api.io.TempDir;
 
 class StreamsTopicsTest {
-@TempDir Path directory;
+    @TempDir
+    Path directory;
 
-private RaftCluster cluster;
-private StreamsTopics topics;
+    private RaftCluster cluster;
+    private StreamsTopics topics;
 
-@BeforeEach
-void start() {
- cluster = RaftCluster.start(directory, 1, null, InstantSource.system(), failure -> { throw new AssertionError(failure); });
- topics = new StreamsTopics(cluster, new MetadataOptions(listener -> new HostPort("localhost", 9092), false, true, 1, (short) 1, Map.of(), Map.of(), (wanted, together) -> Optional.empty(), Map.of()));
-}
+    @BeforeEach
+    void start() {
+        cluster = RaftCluster.start(directory, 1, null, InstantSource.system(), failure -> {
+            throw new AssertionError(failure);
+        });
+        topics = new StreamsTopics(
+                cluster,
+                new MetadataOptions(
+                        listener -> new HostPort("localhost", 9092),
+                        false,
+                        true,
+                        1,
+                        (short) 1,
+                        Map.of(),
+                        Map.of(),
+                        (wanted, together) -> Optional.empty(),
+                        Map.of()));
+    }
 
-@AfterEach
-void stop() { cluster.close(); }
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
 
-private Optional<String> create(int replicationFactor, String... names) {
- return topics.create(Stream.of(names).map(name -> new CreatableTopic().setName(name).setNumPartitions(2).setReplicationFactor((short) replicationFactor)).toList(), Access.UNRESTRICTED).toCompletableFuture().join();
-}
+    private Optional<String> create(int replicationFactor, String... names) {
+        return topics.create(
+                        Stream.of(names)
+                                .map(name -> new CreatableTopic()
+                                        .setName(name)
+                                        .setNumPartitions(2)
+                                        .setReplicationFactor((short) replicationFactor))
+                                .toList(),
+                        Access.UNRESTRICTED)
+                .toCompletableFuture()
+                .join();
+    }
 
-@Test
-void aRefusalIsReportedButAnExistingTopicIsNot() {
- assertThat(create(3, "app-log")).isPresent();
- assertThat(create(-1, "app-log")).isEmpty();
- assertThat(create(-1, "app-log")).isEmpty();
- assertThat(cluster.image().topics().get("app-log").partitions()).isEqualTo(2);
-}
+    @Test
+    void aRefusalIsReportedButAnExistingTopicIsNot() {
+        assertThat(create(3, "app-log")).isPresent();
+        assertThat(create(-1, "app-log")).isEmpty();
+        assertThat(create(-1, "app-log")).isEmpty();
+        assertThat(cluster.image().topics().get("app-log").partitions()).isEqualTo(2);
+    }
 
-@Test
-void nothingIsCreatedWhileAMirrorWouldCopyOneOfTheTopics() {
- cluster.propose(new MirrorCreated("m", Map.of("bootstrap.servers", "a:1", "topics.include", "app-.*", "topics.exclude", "app-local"))).toCompletableFuture().join();
- assertThat(create(-1, "other", "app-log")).isPresent();
- assertThat(create(-1, "app-local")).isEmpty();
- assertThat(cluster.image().topics()).containsOnlyKeys("app-local");
-}
+    @Test
+    void nothingIsCreatedWhileAMirrorWouldCopyOneOfTheTopics() {
+        cluster.propose(new MirrorCreated(
+                        "m",
+                        Map.of("bootstrap.servers", "a:1", "topics.include", "app-.*", "topics.exclude", "app-local")))
+                .toCompletableFuture()
+                .join();
+        assertThat(create(-1, "other", "app-log")).isPresent();
+        assertThat(create(-1, "app-local")).isEmpty();
+        assertThat(cluster.image().topics()).containsOnlyKeys("app-local");
+    }
 }

@@ -117,14 +117,17 @@ class GroupApisTest {
     }
 
     @Test
-    void transactionalIdsHaveACoordinatorAndShareGroupsAreRefusedWithASentence() {
+    void transactionalIdsAndSharePartitionsHaveACoordinator() {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
             FindCoordinatorResponseData transactions =
                     world.ask(FindCoordinatorResponseData.class, find(1, List.of("t")), 4);
             assertThat(transactions.coordinators().get(0).errorCode()).isZero();
             assertThat(transactions.coordinators().get(0).nodeId()).isEqualTo(1);
-            FindCoordinatorResponseData share = world.ask(FindCoordinatorResponseData.class, find(2, List.of("s")), 6);
-            assertThat(share.coordinators().get(0).errorMessage()).contains("share groups");
+            FindCoordinatorResponseData share = world.ask(
+                    FindCoordinatorResponseData.class, find(2, List.of("g:" + new Uuid(1, 1) + ":0", "s")), 6);
+            assertThat(share.coordinators())
+                    .map(row -> Errors.forCode(row.errorCode()))
+                    .containsExactly(Errors.NONE, Errors.INVALID_REQUEST);
             FindCoordinatorResponseData other = world.ask(FindCoordinatorResponseData.class, find(9, List.of("s")), 6);
             assertThat(other.coordinators().get(0).errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
         }

@@ -17,9 +17,8 @@ class GuardedApisTest {
 
     @Test
     void aNewApiWithoutACheckIsAnError() {
-        Api added =
-                new Api(ApiKeys.SHARE_FETCH.id, "ShareFetch", (short) 1, (short) 1, (short) 1, Api.Visibility.PUBLIC);
+        Api added = new Api(ApiKeys.VOTE.id, "Vote", (short) 1, (short) 1, (short) 1, Api.Visibility.PUBLIC);
         assertThatThrownBy(() -> GuardedApis.guardsOf(List.of(added), api -> Guard.OPEN))
-                .hasMessage("ShareFetch declares no authorization check");
+                .hasMessage("Vote declares no authorization check");
     }
 }

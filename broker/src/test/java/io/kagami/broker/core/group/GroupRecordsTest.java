@@ -123,7 +123,7 @@ class GroupRecordsTest {
 
     @Test
     void keysOfNewerGroupKindsArePassedOver() {
-        assertThat(GroupRecords.decode(hex("000b" + "000167"), hex("0000"))).isEmpty();
+        assertThat(GroupRecords.decode(hex("0063" + "000167"), hex("0000"))).isEmpty();
     }
 
     @Test

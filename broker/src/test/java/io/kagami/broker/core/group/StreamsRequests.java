@@ -1,68 +1,81 @@
 package io.kagami.broker.core.group;
-import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+
 import io.kagami.broker.core.cluster.ConfigRecord;
 import io.kagami.broker.core.cluster.Registration;
-import org.apache.kafka.common.Uuid;
-import java.util.ArrayList;
+import io.kagami.broker.core.cluster.ReplicationChange.BrokerRegistered;
+import io.kagami.broker.core.group.GroupShard.StreamsReply;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.Random;
-import java.util.stream.Stream;
-import java.util.stream.IntStream;
-import java.util.stream.Collectors;
-import org.apache.kafka.common.protocol.Errors;
-import org.junit.jupiter.api.Test;
-import io.kagami.broker.core.group.TaskKey.Role;
-import io.kagami.broker.core.group.GroupShard.StreamsReply;
-import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskIds;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology;
-import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TaskIds;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 
 /** Requests of the members of the streams group {@code g}. */
 final class StreamsRequests {
-private StreamsRequests() {}
+    private StreamsRequests() {}
 
-/** A shard of an upgraded cluster, whose group assigns without delays. */
-static ShardDriver driver() {
- ShardDriver driver = new ShardDriver();
- driver.happens(new BrokerRegistered(new Registration(1, new Uuid(1, 1), true, Map.of(), null, 1, false, Registration.VERSION_5 + 1), -1));
- configure(driver, GroupKey.STREAMS_INITIAL_DELAY, 0);
- configure(driver, GroupKey.STREAMS_ASSIGNMENT_INTERVAL, 0);
- return driver;
-}
+    /** A shard of an upgraded cluster, whose group assigns without delays. */
+    static ShardDriver driver() {
+        ShardDriver driver = new ShardDriver();
+        driver.happens(new BrokerRegistered(
+                new Registration(1, new Uuid(1, 1), true, Map.of(), null, 1, false, Registration.VERSION), -1));
+        configure(driver, GroupKey.STREAMS_INITIAL_DELAY, 0);
+        configure(driver, GroupKey.STREAMS_ASSIGNMENT_INTERVAL, 0);
+        return driver;
+    }
 
-static void configure(ShardDriver driver, GroupKey key, int value) { driver.happens(new ConfigRecord.GroupConfigChanged("g", Map.of(key.key(), Integer.toString(value)))); }
+    static void configure(ShardDriver driver, GroupKey key, int value) {
+        driver.happens(new ConfigRecord.GroupConfigChanged("g", Map.of(key.key(), Integer.toString(value))));
+    }
 
-static Subtopology reading(String id, String... topics) { return new Subtopology().setSubtopologyId(id).setSourceTopics(List.of(topics)); }
+    static Subtopology reading(String id, String... topics) {
+        return new Subtopology().setSubtopologyId(id).setSourceTopics(List.of(topics));
+    }
 
-static List<TopicInfo> changelog(String name) { return List.of(new TopicInfo().setName(name)); }
+    static List<TopicInfo> changelog(String name) {
+        return List.of(new TopicInfo().setName(name));
+    }
 
-/** The member has a process of its own. */
-static StreamsGroupHeartbeatRequestData join(String memberId, Subtopology... subtopologies) {
- return beat(memberId, 0, List.of(), List.of()).setProcessId(memberId).setRebalanceTimeoutMs(20_000).setTopology(new Topology().setSubtopologies(List.of(subtopologies)));
-}
+    /** The member has a process of its own. */
+    static StreamsGroupHeartbeatRequestData join(String memberId, Subtopology... subtopologies) {
+        return beat(memberId, 0, List.of(), List.of())
+                .setProcessId(memberId)
+                .setRebalanceTimeoutMs(20_000)
+                .setTopology(new Topology().setSubtopologies(List.of(subtopologies)));
+    }
 
-static StreamsGroupHeartbeatRequestData beat(String memberId, int epoch) { return new StreamsGroupHeartbeatRequestData().setGroupId("g").setMemberId(memberId).setMemberEpoch(epoch); }
+    static StreamsGroupHeartbeatRequestData beat(String memberId, int epoch) {
+        return new StreamsGroupHeartbeatRequestData()
+                .setGroupId("g")
+                .setMemberId(memberId)
+                .setMemberEpoch(epoch);
+    }
 
-/** Reports these tasks of subtopology 0. */
-static StreamsGroupHeartbeatRequestData beat(String memberId, int epoch, List<Integer> active, List<Integer> standby) {
- return beat(memberId, epoch).setActiveTasks(tasks(active)).setStandbyTasks(tasks(standby)).setWarmupTasks(List.of());
-}
+    /** Reports these tasks of subtopology 0. */
+    static StreamsGroupHeartbeatRequestData beat(
+            String memberId, int epoch, List<Integer> active, List<Integer> standby) {
+        return beat(memberId, epoch)
+                .setActiveTasks(tasks(active))
+                .setStandbyTasks(tasks(standby))
+                .setWarmupTasks(List.of());
+    }
 
-private static List<TaskIds> tasks(List<Integer> partitions) { return partitions.isEmpty() ? List.of() : List.of(new TaskIds().setSubtopologyId("0").setPartitions(partitions)); }
+    private static List<TaskIds> tasks(List<Integer> partitions) {
+        return partitions.isEmpty()
+                ? List.of()
+                : List.of(new TaskIds().setSubtopologyId("0").setPartitions(partitions));
+    }
 
-static List<Integer> partitions(List<StreamsGroupHeartbeatResponseData.TaskIds> tasks) { return tasks.stream().flatMap(each -> each.partitions().stream()).toList(); }
+    static List<Integer> partitions(List<StreamsGroupHeartbeatResponseData.TaskIds> tasks) {
+        return tasks.stream().flatMap(each -> each.partitions().stream()).toList();
+    }
 
-static StreamsReply send(ShardDriver driver, StreamsGroupHeartbeatRequestData request) {
- GroupShard.StreamsHeartbeat beat = new GroupShard.StreamsHeartbeat(request, (short) 1, "client", "/127.0.0.1");
- return driver.ask(StreamsReply.class, (shard, token, now) -> shard.onStreamsHeartbeat(token, beat, now));
-}
+    static StreamsReply send(ShardDriver driver, StreamsGroupHeartbeatRequestData request) {
+        GroupShard.StreamsHeartbeat beat = new GroupShard.StreamsHeartbeat(request, (short) 1, "client", "/127.0.0.1");
+        return driver.ask(StreamsReply.class, (shard, token, now) -> shard.onStreamsHeartbeat(token, beat, now));
+    }
 }

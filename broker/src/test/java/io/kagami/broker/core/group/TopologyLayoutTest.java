@@ -1,82 +1,96 @@
 package io.kagami.broker.core.group;
-import static org.assertj.core.api.Assertions.assertThat;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.Map;
-import java.util.Set;
-import java.util.HashMap;
-import java.util.HashSet;
-import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.Random;
-import java.util.stream.Stream;
-import java.util.stream.IntStream;
-import java.util.stream.Collectors;
-import org.apache.kafka.common.protocol.Errors;
-import org.junit.jupiter.api.Test;
-import io.kagami.broker.core.group.TaskKey.Role;
-import io.kagami.broker.core.group.GroupShard.StreamsReply;
-import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
-import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
-import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
-import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
-import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.CopartitionGroup;
-import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 
-import static io.kagami.broker.core.group.StreamsRequests.reading;
 import static io.kagami.broker.core.group.StreamsRequests.changelog;
 import static io.kagami.broker.core.group.StreamsRequests.join;
-import static io.kagami.broker.core.group.StreamsRequests.beat;
-import static io.kagami.broker.core.group.StreamsRequests.send;
+import static io.kagami.broker.core.group.StreamsRequests.reading;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.CopartitionGroup;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.TopicInfo;
+import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
+import org.junit.jupiter.api.Test;
 
 /** The counts are those of Kafka 4.4.0. */
 class TopologyLayoutTest {
-private static TopologyLayout layout(Map<String, Integer> topics, Subtopology... subtopologies) {
- return new TopologyLayout(StreamsTopology.of(join("a", subtopologies).topology()), topic -> topics.getOrDefault(topic, 0));
-}
+    private static TopologyLayout layout(Map<String, Integer> topics, Subtopology... subtopologies) {
+        return new TopologyLayout(
+                StreamsTopology.of(join("a", subtopologies).topology()), topic -> topics.getOrDefault(topic, 0));
+    }
 
-private static Map<String, Integer> toCreate(TopologyLayout layout) { return layout.topicsToCreate().stream().collect(Collectors.toMap(CreatableTopic::name, CreatableTopic::numPartitions)); }
+    private static Map<String, Integer> toCreate(TopologyLayout layout) {
+        return layout.topicsToCreate().stream()
+                .collect(Collectors.toMap(CreatableTopic::name, CreatableTopic::numPartitions));
+    }
 
-private static TopicInfo topic(String name, int partitions) { return new TopicInfo().setName(name).setPartitions(partitions); }
+    private static TopicInfo topic(String name, int partitions) {
+        return new TopicInfo().setName(name).setPartitions(partitions);
+    }
 
-private static List<CopartitionGroup> joined(List<Short> sources, List<Short> repartitions) { return List.of(new CopartitionGroup().setSourceTopics(sources).setRepartitionSourceTopics(repartitions)); }
+    private static List<CopartitionGroup> joined(List<Short> sources, List<Short> repartitions) {
+        return List.of(new CopartitionGroup().setSourceTopics(sources).setRepartitionSourceTopics(repartitions));
+    }
 
-@Test
-void countsFollowTheLargestInputUnlessTheyAreFixedOrJoined() {
- Subtopology[] topology = {
-  reading("0", "t").setRepartitionSinkTopics(List.of("wide", "fixed", "joined")),
-  reading("1", "u").setRepartitionSourceTopics(List.of(topic("joined", 0))).setStateChangelogTopics(changelog("log")).setCopartitionGroups(joined(List.of((short) 0), List.of((short) 0))),
-  reading("2").setRepartitionSourceTopics(List.of(topic("wide", 0), topic("fixed", 5))).setStateChangelogTopics(changelog("store"))};
- Map<String, Integer> topics = new HashMap<>(Map.of("t", 3, "u", 2));
- assertThat(toCreate(layout(topics, topology))).isEqualTo(Map.of("wide", 3, "fixed", 5, "joined", 2, "log", 2, "store", 5));
- topics.putAll(toCreate(layout(topics, topology)));
- assertThat(layout(topics, topology).tasks()).isEqualTo(Map.of("0", 3, "1", 2, "2", 5));
-}
+    @Test
+    void countsFollowTheLargestInputUnlessTheyAreFixedOrJoined() {
+        Subtopology[] topology = {
+            reading("0", "t").setRepartitionSinkTopics(List.of("wide", "fixed", "joined")),
+            reading("1", "u")
+                    .setRepartitionSourceTopics(List.of(topic("joined", 0)))
+                    .setStateChangelogTopics(changelog("log"))
+                    .setCopartitionGroups(joined(List.of((short) 0), List.of((short) 0))),
+            reading("2")
+                    .setRepartitionSourceTopics(List.of(topic("wide", 0), topic("fixed", 5)))
+                    .setStateChangelogTopics(changelog("store"))
+        };
+        Map<String, Integer> topics = new HashMap<>(Map.of("t", 3, "u", 2));
+        assertThat(toCreate(layout(topics, topology)))
+                .isEqualTo(Map.of("wide", 3, "fixed", 5, "joined", 2, "log", 2, "store", 5));
+        topics.putAll(toCreate(layout(topics, topology)));
+        assertThat(layout(topics, topology).tasks()).isEqualTo(Map.of("0", 3, "1", 2, "2", 5));
+    }
 
-@Test
-void aCountPassesThroughSubtopologiesInAnyOrder() {
- assertThat(toCreate(layout(Map.of("t", 4), reading("0").setRepartitionSourceTopics(List.of(topic("second", 0))),
-   reading("1").setRepartitionSourceTopics(List.of(topic("first", 0))).setRepartitionSinkTopics(List.of("second")),
-   reading("2", "t").setRepartitionSinkTopics(List.of("first"))))).isEqualTo(Map.of("first", 4, "second", 4));
-}
+    @Test
+    void aCountPassesThroughSubtopologiesInAnyOrder() {
+        assertThat(toCreate(layout(
+                        Map.of("t", 4),
+                        reading("0").setRepartitionSourceTopics(List.of(topic("second", 0))),
+                        reading("1")
+                                .setRepartitionSourceTopics(List.of(topic("first", 0)))
+                                .setRepartitionSinkTopics(List.of("second")),
+                        reading("2", "t").setRepartitionSinkTopics(List.of("first")))))
+                .isEqualTo(Map.of("first", 4, "second", 4));
+    }
 
-@Test
-void wrongCountsGiveNoTasksAndNoTopics() {
- Map<String, Integer> topics = Map.of("t", 2, "u", 3, "huge", TopologyLayout.TASKS_MAX + 1);
- assertThat(List.of(reading("0", "t", "u").setCopartitionGroups(joined(List.of((short) 0, (short) 1), List.of())).setStateChangelogTopics(changelog("log")),
-   reading("0", "t").setStateChangelogTopics(changelog("u")),
-   reading("0", "t").setRepartitionSourceTopics(List.of(topic("r", 3))).setCopartitionGroups(joined(List.of((short) 0), List.of((short) 0))),
-   reading("0", "huge"))).map(subtopology -> layout(topics, subtopology)).allSatisfy(layout -> {
-  assertThat(layout.problem().statusCode()).isEqualTo(Status.INCORRECTLY_PARTITIONED_TOPICS.code());
-  assertThat(layout.tasks()).isEmpty();
-  assertThat(layout.topicsToCreate()).isEmpty();
- });
-}
+    @Test
+    void wrongCountsGiveNoTasksAndNoTopics() {
+        Map<String, Integer> topics = Map.of("t", 2, "u", 3, "huge", TopologyLayout.TASKS_MAX + 1);
+        assertThat(List.of(
+                        reading("0", "t", "u")
+                                .setCopartitionGroups(joined(List.of((short) 0, (short) 1), List.of()))
+                                .setStateChangelogTopics(changelog("log")),
+                        reading("0", "t").setStateChangelogTopics(changelog("u")),
+                        reading("0", "t")
+                                .setRepartitionSourceTopics(List.of(topic("r", 3)))
+                                .setCopartitionGroups(joined(List.of((short) 0), List.of((short) 0))),
+                        reading("0", "huge")))
+                .map(subtopology -> layout(topics, subtopology))
+                .allSatisfy(layout -> {
+                    assertThat(layout.problem().statusCode()).isEqualTo(Status.INCORRECTLY_PARTITIONED_TOPICS.code());
+                    assertThat(layout.tasks()).isEmpty();
+                    assertThat(layout.topicsToCreate()).isEmpty();
+                });
+    }
 
-@Test
-void aMissingSourceTopicIsNeverCreated() {
- TopologyLayout layout = layout(Map.of(), reading("0", "t").setStateChangelogTopics(changelog("log")));
- assertThat(layout.problem().statusCode()).isEqualTo(Status.MISSING_SOURCE_TOPICS.code());
- assertThat(layout.topicsToCreate()).isEmpty();
-}
+    @Test
+    void aMissingSourceTopicIsNeverCreated() {
+        TopologyLayout layout = layout(Map.of(), reading("0", "t").setStateChangelogTopics(changelog("log")));
+        assertThat(layout.problem().statusCode()).isEqualTo(Status.MISSING_SOURCE_TOPICS.code());
+        assertThat(layout.topicsToCreate()).isEmpty();
+    }
 }
