@@ -332,8 +332,9 @@ public final class BrokerConfigReader {
         Map<String, BrokerSetting> all = new HashMap<>();
         for (BrokerKey key : BrokerKey.values()) {
             String inFile = entries.containsKey(key.key()) ? text(key) : null;
-            // Kafka describes an unset authorizer as an empty string.
-            String fallback = key.defaultValue().isEmpty() && key != BrokerKey.AUTHORIZER ? null : key.defaultValue();
+            // Kafka describes these as an empty string if they are unset.
+            boolean shownEmpty = key == BrokerKey.AUTHORIZER || key == BrokerKey.STREAMS_RACK_TAGS;
+            String fallback = key.defaultValue().isEmpty() && !shownEmpty ? null : key.defaultValue();
             all.put(key.key(), new BrokerSetting(inFile, fallback, key.rule().type(), key.doc(), key.dynamic()));
         }
         entries.forEach((key, entry) -> ListenerKey.Name.parse(key)

@@ -180,6 +180,8 @@ class KafkaToolsIT {
             List<String> here = lines(run(tool, kagami.bootstrap()));
             List<String> there = lines(run(tool, kafka));
             here.removeIf(line -> line.contains("UNSUPPORTED"));
+            // Kafka's level 2 adds dead-letter queues.
+            here.removeIf(line -> line.contains("share.version"));
             assertThat(there).as(tool).containsAll(here);
             assertThat(here).as(tool).isNotEmpty();
         }

@@ -75,7 +75,7 @@ final class OffsetRules {
         ClassicGroup group = groups.get(request.groupId());
         ReconciledGroup<?, ?> modern = reconciled(request.groupId());
         Errors error = shares.get(request.groupId()) != null
-                ? (version >= GROUP_ID_NOT_FOUND_FROM ? Errors.GROUP_ID_NOT_FOUND : Errors.ILLEGAL_GENERATION)
+                ? Errors.GROUP_ID_NOT_FOUND
                 : modern == null
                         ? mayCommit(group, request, version, producer != null)
                         : owners.apply(request.groupId()).mayCommit(request, version, producer != null);
