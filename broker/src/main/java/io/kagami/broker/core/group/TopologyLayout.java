@@ -3,6 +3,7 @@ package io.kagami.broker.core.group;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,7 +61,12 @@ final class TopologyLayout {
             return;
         }
         countRepartitionTopics();
-        subtopologies.values().forEach(each -> each.copartitionGroups().forEach(group -> copartition(each, group)));
+        List<String> bySize = fixed.keySet().stream()
+                .sorted(Comparator.comparingInt(this::count))
+                .toList();
+        List<String> extremes = bySize.isEmpty() ? bySize : List.of(bySize.get(0), bySize.get(bySize.size() - 1));
+        subtopologies.values().forEach(each -> each.copartitionGroups()
+                .forEach(group -> copartition(each, group, extremes)));
         countTasksAndChangelogs();
         compareInternalTopics();
     }
@@ -173,8 +179,12 @@ final class TopologyLayout {
         return actual > 0 ? actual : internal.get(topic);
     }
 
-    /** The source topics decide, or else all fixed repartition topics of the topology, or else the largest topic. */
-    private void copartition(Subtopology subtopology, CopartitionGroup group) {
+    /**
+     * The source topics decide, or else all fixed repartition topics of the topology, or else the largest topic.
+     *
+     * @param fixedExtremes the smallest and the largest fixed topic, which stand for all
+     */
+    private void copartition(Subtopology subtopology, CopartitionGroup group, List<String> fixedExtremes) {
         List<String> sources = group.sourceTopics().stream()
                 .map(index -> subtopology.sourceTopics().get(index))
                 .toList();
@@ -184,7 +194,7 @@ final class TopologyLayout {
         if (sources.isEmpty() && repartitions.isEmpty()) {
             return;
         }
-        Set<String> deciding = new TreeSet<>(sources.isEmpty() ? fixed.keySet() : sources);
+        Set<String> deciding = new TreeSet<>(sources.isEmpty() ? fixedExtremes : sources);
         int count = (deciding.isEmpty() ? repartitions.stream() : deciding.stream())
                 .mapToInt(this::count)
                 .max()
