@@ -158,7 +158,11 @@ public enum TopicKey {
             longs(0),
             "How far a produced CreateTime timestamp may be ahead of the broker's clock."),
     ERRORS_DEADLETTERQUEUE_GROUP_ENABLE(
-            "errors.deadletterqueue.group.enable", null, "false", bool(), "No effect: Kagami writes no dead-letter queues."),
+            "errors.deadletterqueue.group.enable",
+            null,
+            "false",
+            bool(),
+            "No effect: Kagami writes no dead-letter queues."),
     UNCLEAN_LEADER_ELECTION_ENABLE(
             "unclean.leader.election.enable",
             "unclean.leader.election.enable",

@@ -221,8 +221,8 @@ abstract class GroupsCommand extends AdminCommand {
         List<Row> rows = new ArrayList<>();
         committed.forEach((group, offsets) -> {
             Described described = groups.describe(group);
-            offsets.forEach((partition, offset) ->
-                    rows.add(new Row(described, partition, offset.offset(), ends.getOrDefault(partition, -1L), offset.lag())));
+            offsets.forEach((partition, offset) -> rows.add(
+                    new Row(described, partition, offset.offset(), ends.getOrDefault(partition, -1L), offset.lag())));
         });
         return rows;
     }

@@ -79,8 +79,9 @@ final class ResetOffsetsCommand extends AdminCommand {
         try (Wire wire = connection.connect(clusters)) {
             Groups groups = new Groups(wire);
             boolean share = groups.requireNoMembers(group).share();
-Map<TopicPartition, Long> committed = new LinkedHashMap<>();
-groups.positions(group, share).forEach((partition, position) -> committed.put(partition, position.offset()));
+            Map<TopicPartition, Long> committed = new LinkedHashMap<>();
+            groups.positions(group, share)
+                    .forEach((partition, position) -> committed.put(partition, position.offset()));
             List<TopicSelector> selectors = allTopics ? selectorsOf(committed.keySet()) : topics;
             ClusterMetadata metadata = wire.metadata(
                     selectors.stream().map(TopicSelector::topic).distinct().toList());
@@ -193,8 +194,8 @@ groups.positions(group, share).forEach((partition, position) -> committed.put(pa
 
     private int commit(Groups groups, boolean share, List<Change> changes, boolean withTable) {
         Map<TopicPartition, Result<Void>> results = new TreeMap<>(Partitions.ORDER);
-        results.putAll(
-                groups.commit(group, share, changes.stream().collect(Collectors.toMap(Change::partition, Change::newOffset))));
+        results.putAll(groups.commit(
+                group, share, changes.stream().collect(Collectors.toMap(Change::partition, Change::newOffset))));
         long reset = results.values().stream().filter(Result::ok).count();
         print(
                 changes,

@@ -1,5 +1,4 @@
 package io.kagami.cli.wire;
-import io.kagami.protocol.client.admin.ShareGroupCalls;
 
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Node;
@@ -11,6 +10,7 @@ import io.kagami.protocol.client.admin.GroupOffsetCalls;
 import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
 import io.kagami.protocol.client.admin.GroupOffsetCalls.Offset;
 import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.admin.ShareGroupCalls;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -33,9 +33,10 @@ public final class Groups {
     private static final String CLASSIC = "classic";
     private static final String CONSUMER = "consumer";
     private static final String SHARE = "share";
-private static final String STREAMS = "streams";
-    private static final Comparator<TopicPartition> ORDER = Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition);
-private static final int COORDINATOR_ATTEMPTS_MAX = 100;
+    private static final String STREAMS = "streams";
+    private static final Comparator<TopicPartition> ORDER =
+            Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition);
+    private static final int COORDINATOR_ATTEMPTS_MAX = 100;
     private static final long COORDINATOR_PAUSE_MS = 200;
     private static final Set<Errors> COORDINATOR_PENDING =
             Set.of(Errors.COORDINATOR_NOT_AVAILABLE, Errors.COORDINATOR_LOAD_IN_PROGRESS, Errors.NOT_COORDINATOR);
@@ -47,7 +48,11 @@ private static final int COORDINATOR_ATTEMPTS_MAX = 100;
      * @param protocolType what its members are for, such as consumer or connect; may be empty
      * @param state null when the broker does not say
      */
-    public record Listed(String group, String type, String protocolType, String state, int coordinator) { public boolean isShare() { return type.equals(SHARE); } }
+    public record Listed(String group, String type, String protocolType, String state, int coordinator) {
+        public boolean isShare() {
+            return type.equals(SHARE);
+        }
+    }
 
     /** A group's state and members; -1 members of a group whose protocol is not spoken here. */
     public record Described(String group, String state, int members, Node coordinator) {}
@@ -82,8 +87,8 @@ private static final int COORDINATOR_ATTEMPTS_MAX = 100;
             case CONSUMER ->
                 describe(listed.group(), coordinator, GroupCalls.describeConsumer(List.of(listed.group())));
             case SHARE -> describe(listed.group(), coordinator, GroupCalls.describeShare(List.of(listed.group())));
-case STREAMS -> describe(listed.group(), coordinator, GroupCalls.describeStreams(List.of(listed.group())));
-default -> new Described(listed.group(), listed.state(), -1, coordinator);
+            case STREAMS -> describe(listed.group(), coordinator, GroupCalls.describeStreams(List.of(listed.group())));
+            default -> new Described(listed.group(), listed.state(), -1, coordinator);
         };
     }
 
@@ -94,31 +99,37 @@ default -> new Described(listed.group(), listed.state(), -1, coordinator);
     }
 
     /** @param lag of a share group, which has processed some records above its offset; otherwise, or if it is unknown, -1 */
-public record Position(long offset, long lag) {}
+    public record Position(long offset, long lag) {}
 
-/** In order of topic and partition. The offsets of a share group are its start offsets. */
-public Map<TopicPartition, Position> positions(String group, boolean share) {
- Map<TopicPartition, Position> positions = new TreeMap<>(ORDER);
- if (!share) {
-  committed(group).forEach((partition, offset) -> positions.put(partition, new Position(offset, -1)));
-  return positions;
- }
- Endpoint coordinator = Endpoint.of(wire.client(), wire.coordinator(GROUP_KEY, group).id());
- for (ShareGroupCalls.Described row : wire.value(wire.await(ShareGroupCalls.offsets(coordinator, List.of(group))).get(group), "Cannot read the offsets of group " + Printable.of(group))) {
-  if (row.result().ok() && row.result().value().offset() >= 0) {
-   positions.put(row.partition().topicPartition(), new Position(row.result().value().offset(), row.result().value().lag()));
-  }
- }
- return positions;
-}
+    /** In order of topic and partition. The offsets of a share group are its start offsets. */
+    public Map<TopicPartition, Position> positions(String group, boolean share) {
+        Map<TopicPartition, Position> positions = new TreeMap<>(ORDER);
+        if (!share) {
+            committed(group).forEach((partition, offset) -> positions.put(partition, new Position(offset, -1)));
+            return positions;
+        }
+        Endpoint coordinator =
+                Endpoint.of(wire.client(), wire.coordinator(GROUP_KEY, group).id());
+        for (ShareGroupCalls.Described row : wire.value(
+                wire.await(ShareGroupCalls.offsets(coordinator, List.of(group))).get(group),
+                "Cannot read the offsets of group " + Printable.of(group))) {
+            if (row.result().ok() && row.result().value().offset() >= 0) {
+                positions.put(
+                        row.partition().topicPartition(),
+                        new Position(
+                                row.result().value().offset(),
+                                row.result().value().lag()));
+            }
+        }
+        return positions;
+    }
 
-/** Committed offsets of a group that is not a share group. */
+    /** Committed offsets of a group that is not a share group. */
     public Map<TopicPartition, Long> committed(String group) {
         Node coordinator = wire.coordinator(GROUP_KEY, group);
         Result<List<Fetched>> result = wire.call(coordinator.id(), GroupOffsetCalls.fetch(group, null, false))
                 .get(group);
-        Map<TopicPartition, Long> offsets =
-                new HashMap<>();
+        Map<TopicPartition, Long> offsets = new HashMap<>();
         for (Fetched row : wire.value(result, "Cannot read the offsets of group " + Printable.of(group))) {
             if (row.result().ok()) {
                 offsets.put(row.partition(), row.result().value().offset());
@@ -127,16 +138,18 @@ public Map<TopicPartition, Position> positions(String group, boolean share) {
         return offsets;
     }
 
-    /** Throws unless the group, of any type, is empty or does not exist. */ public GroupDescription requireNoMembers(String group) {
+    /** Throws unless the group, of any type, is empty or does not exist. */
+    public GroupDescription requireNoMembers(String group) {
         Result<GroupDescription> result = onCoordinator(
                         group,
                         node -> wire.await(GroupCalls.describe(Endpoint.of(wire.client(), node), List.of(group))))
                 .get(group);
         GroupDescription described = wire.value(result, "Cannot describe group " + Printable.of(group));
-int members = described.members();
+        int members = described.members();
         if (members > 0) {
             throw hasMembers(group, "has " + (members == 1 ? "a member" : members + " members"));
-        } return described;
+        }
+        return described;
     }
 
     /** Commits without being a member. Throws if the group has members, or if the outcome is unknown. */
@@ -145,14 +158,20 @@ int members = described.members();
         offsets.forEach((partition, offset) -> rows.put(partition, new Offset(offset, -1, "")));
         Map<TopicPartition, Result<Void>> results;
         try {
-            results = onCoordinator(group, node -> wire.call(node, share ? ShareGroupCalls.alter(group, offsets) : GroupOffsetCalls.commit(group, rows)));
+            results = onCoordinator(
+                    group,
+                    node -> wire.call(
+                            node,
+                            share ? ShareGroupCalls.alter(group, offsets) : GroupOffsetCalls.commit(group, rows)));
         } catch (Unanswered e) {
             throw new Unanswered(
                     e.getMessage()
                             + " The offsets may have been committed. Describe the group before you repeat the command.",
                     e);
         }
-        if (results.values().stream().anyMatch(result -> result.error() == Errors.UNKNOWN_MEMBER_ID || result.error() == Errors.NON_EMPTY_GROUP)) {
+        if (results.values().stream()
+                .anyMatch(result ->
+                        result.error() == Errors.UNKNOWN_MEMBER_ID || result.error() == Errors.NON_EMPTY_GROUP)) {
             throw hasMembers(group, "has got a member in the meantime");
         }
         return results;

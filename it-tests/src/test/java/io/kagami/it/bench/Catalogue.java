@@ -48,7 +48,7 @@ final class Catalogue {
         rows.add(new ClusterRow());
         rows.add(new ClusterCatchUpRow());
         rows.add(new ClusterSteadyRow());
-rows.add(new ShareRow());
+        rows.add(new ShareRow());
         rows.add(new ClusterResumeRow());
         rows.add(new ForwardRow());
         rows.add(new StopRow(1_000, true));

@@ -1,20 +1,21 @@
 package io.kagami.it.bench;
-import io.kagami.it.support.Checkout;
-import java.util.stream.Collectors;
-import java.time.Duration;
-import java.io.File;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.stream.IntStream;
+
 import io.kagami.cli.demo.KafkaJars;
+import io.kagami.it.support.Checkout;
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.nio.file.Path;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerConfig;
 import org.apache.kafka.common.TopicPartition;
 
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.NewTopic;
 /** Kafka's ShareConsumerPerformance with eight consumers, on three nodes with three replicas. Two groups read the same records, and the first warms the brokers up. */
 record ShareRow() implements Row {
     static final String NAME = "cluster-share";
@@ -44,7 +45,9 @@ record ShareRow() implements Row {
         lab.quiet();
         try (Trio cluster = Trio.start(system, lab)) {
             cluster.create(new NewTopic(TOPIC, Pair.PARTITIONS, (short) Trio.NODES));
-            try (var producer = Payloads.producer(cluster.bootstrap(), Map.of(ProducerConfig.BATCH_SIZE_CONFIG, Pair.LARGE_BATCH, ProducerConfig.LINGER_MS_CONFIG, 5))) {
+            try (var producer = Payloads.producer(
+                    cluster.bootstrap(),
+                    Map.of(ProducerConfig.BATCH_SIZE_CONFIG, Pair.LARGE_BATCH, ProducerConfig.LINGER_MS_CONFIG, 5))) {
                 Payloads.send(producer, TOPIC, Pair.PARTITIONS, records, recordBytes);
             }
             startAtZero(cluster, "warm-up");
@@ -54,7 +57,8 @@ record ShareRow() implements Row {
             Machine.settle();
             double cpu = cluster.sum(ProcessUse::cpuSeconds);
             double seconds = consume(cluster, "measured", records, lab);
-            Map<String, Double> figures = ProduceRow.figures(records * recordBytes, records, seconds, cluster.sum(ProcessUse::cpuSeconds) - cpu);
+            Map<String, Double> figures = ProduceRow.figures(
+                    records * recordBytes, records, seconds, cluster.sum(ProcessUse::cpuSeconds) - cpu);
             figures.put(Trio.NODE_RSS, Trio.largestPeakMiB(cluster.pids()));
             return figures;
         }
@@ -62,29 +66,53 @@ record ShareRow() implements Row {
 
     /** Kafka would otherwise set the partitions up between two heartbeats, which the tool's time includes. */
     private static void startAtZero(Trio cluster, String group) {
-        Map<TopicPartition, Long> starts = IntStream.range(0, Pair.PARTITIONS).boxed().collect(Collectors.toMap(partition -> new TopicPartition(TOPIC, partition), partition -> 0L));
+        Map<TopicPartition, Long> starts = IntStream.range(0, Pair.PARTITIONS)
+                .boxed()
+                .collect(Collectors.toMap(partition -> new TopicPartition(TOPIC, partition), partition -> 0L));
         try (Admin admin = cluster.admin()) {
             Trio.join(admin.alterShareGroupOffsets(group, starts).all());
         }
     }
 
     /** Returns the seconds that the tool reports. */
-    private static double consume(Trio cluster, String group, long records, Lab lab) throws IOException, InterruptedException {
+    private static double consume(Trio cluster, String group, long records, Lab lab)
+            throws IOException, InterruptedException {
         Path log = Directories.fresh(lab.dir("share-consumers")).resolve("output.txt");
         List<String> command = List.of(
-            Path.of(System.getProperty("java.home"), "bin/java").toString(), "-Xms512m", "-Xmx512m", "-XX:+UseSerialGC",
-            "-Dlog4j2.configurationFile=" + Checkout.root().resolve("cli/src/main/resources/kafka/log4j2-tool.properties"),
-            "-cp", String.join(File.pathSeparator, KafkaJars.classPath(Lab.KAFKA_VERSION, Progress::say)),
-            "org.apache.kafka.tools.ShareConsumerPerformance", "--bootstrap-server", cluster.bootstrap(), "--topic", TOPIC, "--group", group,
-            "--num-records", Long.toString(records), "--threads", Integer.toString(CONSUMERS), "--timeout", Long.toString(PATIENCE.toMillis()));
+                Path.of(System.getProperty("java.home"), "bin/java").toString(),
+                "-Xms512m",
+                "-Xmx512m",
+                "-XX:+UseSerialGC",
+                "-Dlog4j2.configurationFile="
+                        + Checkout.root().resolve("cli/src/main/resources/kafka/log4j2-tool.properties"),
+                "-cp",
+                String.join(File.pathSeparator, KafkaJars.classPath(Lab.KAFKA_VERSION, Progress::say)),
+                "org.apache.kafka.tools.ShareConsumerPerformance",
+                "--bootstrap-server",
+                cluster.bootstrap(),
+                "--topic",
+                TOPIC,
+                "--group",
+                group,
+                "--num-records",
+                Long.toString(records),
+                "--threads",
+                Integer.toString(CONSUMERS),
+                "--timeout",
+                Long.toString(PATIENCE.toMillis()));
         try (Child tool = Child.start("ShareConsumerPerformance", command, Map.of(), log)) {
-            Wait.until("the share consumers have finished", PATIENCE, Duration.ofMillis(100), () -> ProcessHandle.of(tool.pid()).isEmpty());
+            Wait.until("the share consumers have finished", PATIENCE, Duration.ofMillis(100), () -> ProcessHandle.of(
+                            tool.pid())
+                    .isEmpty());
             // The last two columns are the records and the milliseconds.
-            return Files.readAllLines(log).stream().map(line -> line.split(", ", -1))
-                .filter(columns -> columns.length == 7 && columns[5].matches("\\d+") && Long.parseLong(columns[5]) >= records)
-                .mapToDouble(columns -> Long.parseLong(columns[6]) / 1000.0)
-                .findAny()
-                .orElseThrow(() -> new IllegalStateException("the share consumers have not read all records:\n" + tool.tail()));
+            return Files.readAllLines(log).stream()
+                    .map(line -> line.split(", ", -1))
+                    .filter(columns ->
+                            columns.length == 7 && columns[5].matches("\\d+") && Long.parseLong(columns[5]) >= records)
+                    .mapToDouble(columns -> Long.parseLong(columns[6]) / 1000.0)
+                    .findAny()
+                    .orElseThrow(() -> new IllegalStateException(
+                            "the share consumers have not read all records:\n" + tool.tail()));
         }
     }
 }

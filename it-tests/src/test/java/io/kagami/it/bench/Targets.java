@@ -119,7 +119,9 @@ final class Targets {
                 PACED,
                 ClusterRow.NAME,
                 ClusterCatchUpRow.NAME,
-                ClusterSteadyRow.NAME, ShareRow.NAME, ClusterResumeRow.NAME,
+                ClusterSteadyRow.NAME,
+                ShareRow.NAME,
+                ClusterResumeRow.NAME,
                 ForwardRow.NAME,
                 CutRow.NAME,
                 CLUSTER_HALF,
@@ -299,10 +301,10 @@ final class Targets {
         all.add(times(row + " RSS against kafka", Side.AT_MOST, 0.5, 0.25, row, "peak RSS MiB", Systems.KAFKA));
         all.add(times(row + " outage against kafka", Side.AT_MOST, 0.3, 0.1, row, ClusterRow.OUTAGE, Systems.KAFKA));
         String share = ShareRow.NAME;
-all.add(times(share + " MB/s against kafka", Side.AT_LEAST, 1, 2, share, "MB/s", Systems.KAFKA));
-all.add(times(share + " CPU against kafka", Side.AT_MOST, 1, 1, share, "broker CPU s/GiB", Systems.KAFKA));
-all.add(plain(share + " peak RSS of a node", Side.AT_MOST, 384, 384, " MiB", share, Trio.NODE_RSS));
-String steady = ClusterSteadyRow.NAME;
+        all.add(times(share + " MB/s against kafka", Side.AT_LEAST, 1, 2, share, "MB/s", Systems.KAFKA));
+        all.add(times(share + " CPU against kafka", Side.AT_MOST, 1, 1, share, "broker CPU s/GiB", Systems.KAFKA));
+        all.add(plain(share + " peak RSS of a node", Side.AT_MOST, 384, 384, " MiB", share, Trio.NODE_RSS));
+        String steady = ClusterSteadyRow.NAME;
         all.add(plain(
                 steady + " CPU against the source", Side.AT_MOST, 0.5, 0.15, "x", steady, ClusterSteadyRow.RATIO));
         String catchUp = ClusterCatchUpRow.NAME;

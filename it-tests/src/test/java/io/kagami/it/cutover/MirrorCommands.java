@@ -40,11 +40,23 @@ final class MirrorCommands {
         List<String> arguments =
                 new ArrayList<>(List.of("mirrors", command, MIRROR, "--topics", String.join(",", topics)));
         arguments.addAll(List.of(options));
-return execute(arguments); }
+        return execute(arguments);
+    }
 
-void alter(String config) { execute(new ArrayList<>(List.of("configs", "alter", "--entity-type", "cluster-mirrors", "--entity-name", MIRROR, "--add-config", config))).ok(); }
+    void alter(String config) {
+        execute(new ArrayList<>(List.of(
+                        "configs",
+                        "alter",
+                        "--entity-type",
+                        "cluster-mirrors",
+                        "--entity-name",
+                        MIRROR,
+                        "--add-config",
+                        config)))
+                .ok();
+    }
 
-private Cli.Result execute(List<String> arguments) {
+    private Cli.Result execute(List<String> arguments) {
         Announce.say(LocalTime.now(ZoneId.systemDefault()) + " kagami " + String.join(" ", arguments));
         arguments.addAll(List.of("--json", "--command-config", config.toString()));
         Cli.Result result = Cli.run(

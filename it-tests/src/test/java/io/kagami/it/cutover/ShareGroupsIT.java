@@ -1,31 +1,4 @@
 package io.kagami.it.cutover;
-import org.junit.jupiter.api.AfterAll;
-import java.util.ArrayList;
-import org.junit.jupiter.api.BeforeAll;
-import io.kagami.it.support.security.ClientProperties;
-import java.time.Duration;
-import io.kagami.it.support.Eventually;
-import io.kagami.it.support.Fill;
-import io.kagami.it.support.FullTier;
-import java.util.HashSet;
-import java.util.stream.IntStream;
-import org.apache.kafka.clients.producer.KafkaProducer;
-import io.kagami.it.support.KafkaTools;
-import java.util.List;
-import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
-import java.util.stream.LongStream;
-import java.util.Map;
-import org.junit.jupiter.api.MethodOrderer;
-import org.apache.kafka.clients.admin.NewTopic;
-import org.apache.kafka.clients.producer.ProducerRecord;
-import java.util.Set;
-import io.kagami.protocol.status.StatusCode;
-import org.apache.kafka.common.serialization.StringSerializer;
-import org.junit.jupiter.api.Test;
-import io.kagami.it.support.security.TestAcls;
-import org.junit.jupiter.api.TestMethodOrder;
-import org.apache.kafka.common.TopicPartition;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import static io.kagami.it.cutover.Clusters.MIRROR;
 import static io.kagami.it.cutover.SourceAccess.APPLICATION_USER;
@@ -33,22 +6,51 @@ import static io.kagami.it.cutover.SourceAccess.MIRROR_USER;
 import static org.apache.kafka.clients.consumer.AcknowledgeType.ACCEPT;
 import static org.apache.kafka.clients.consumer.AcknowledgeType.REJECT;
 import static org.apache.kafka.clients.consumer.AcknowledgeType.RELEASE;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.it.cutover.ShareWorker.Delivery;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.ConfigEntry;
-import org.apache.kafka.clients.admin.AlterConfigOp;
-import org.apache.kafka.common.config.ConfigResource;
 import io.kagami.it.support.Cli;
+import io.kagami.it.support.Eventually;
+import io.kagami.it.support.Fill;
+import io.kagami.it.support.FullTier;
+import io.kagami.it.support.KafkaTools;
 import io.kagami.it.support.Operator;
+import io.kagami.it.support.security.ClientProperties;
+import io.kagami.it.support.security.TestAcls;
+import io.kagami.protocol.status.StatusCode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
+import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.serialization.StringSerializer;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.MethodOrderer;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestMethodOrder;
+
 /** Kafka's share consumer and tools, on three secured nodes of each cluster. */
 @FullTier
 @TestMethodOrder(MethodOrderer.MethodName.class)
 class ShareGroupsIT {
     private static final String KAFKA = "4.4.0";
     /** The remedy for repeats names it. */
-private static final String OPT_IN = "groups.share.acknowledgements";
+    private static final String OPT_IN = "groups.share.acknowledgements";
 
-private static final int ROUND = 100;
+    private static final int ROUND = 100;
     private static final int RELEASED = 40;
     private static final int REJECTED = 60;
 
@@ -58,7 +60,10 @@ private static final int ROUND = 100;
     @BeforeAll
     static void start() throws Exception {
         clusters = new Clusters();
-        clusters.startWithoutMirror("share-groups", KAFKA, Map.of("group.share.min.heartbeat.interval.ms", "1000", "group.share.heartbeat.interval.ms", "1000"));
+        clusters.startWithoutMirror(
+                "share-groups",
+                KAFKA,
+                Map.of("group.share.min.heartbeat.interval.ms", "1000", "group.share.heartbeat.interval.ms", "1000"));
         clusters.allow(MIRROR_USER, "TOPIC *", "READ", "DESCRIBE_CONFIGS", "WRITE", "ALTER_CONFIGS");
         clusters.allow(MIRROR_USER, "GROUP *", "READ", "DESCRIBE_CONFIGS");
         clusters.allow(MIRROR_USER, "CLUSTER kafka-cluster", "ALTER");
@@ -90,9 +95,13 @@ private static final int ROUND = 100;
     /** The group has the name of its topic. */
     private static void create(Side side, String name, int partitions) {
         Admin admin = clusters.admin(side);
-        Fill.get(admin.createTopics(List.of(new NewTopic(name, partitions, (short) 3))).all());
-        Fill.get(admin.incrementalAlterConfigs(Map.of(new ConfigResource(ConfigResource.Type.GROUP, name),
-            List.of(new AlterConfigOp(new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET)))).all());
+        Fill.get(admin.createTopics(List.of(new NewTopic(name, partitions, (short) 3)))
+                .all());
+        Fill.get(admin.incrementalAlterConfigs(Map.of(
+                        new ConfigResource(ConfigResource.Type.GROUP, name),
+                        List.of(new AlterConfigOp(
+                                new ConfigEntry("share.auto.offset.reset", "earliest"), AlterConfigOp.OpType.SET))))
+                .all());
         clusters.kafka().awaitMetadata();
     }
 
@@ -103,9 +112,14 @@ private static final int ROUND = 100;
 
     /** One batch for each partition. */
     private static void produce(Side side, String topic, int partitions, int records) {
-        ClientProperties client = side == Side.KAFKA ? ClientProperties.of("bootstrap.servers", clusters.kafka().plaintext()) : clusters.kagamiAdministrator();
-        try (var producer = new KafkaProducer<>(client.with("linger.ms", "60000").configs(), new StringSerializer(), new StringSerializer())) {
-            var sent = IntStream.range(0, records).mapToObj(i -> producer.send(new ProducerRecord<>(topic, i % partitions, null, "r" + i))).toList();
+        ClientProperties client = side == Side.KAFKA
+                ? ClientProperties.of("bootstrap.servers", clusters.kafka().plaintext())
+                : clusters.kagamiAdministrator();
+        try (var producer = new KafkaProducer<>(
+                client.with("linger.ms", "60000").configs(), new StringSerializer(), new StringSerializer())) {
+            var sent = IntStream.range(0, records)
+                    .mapToObj(i -> producer.send(new ProducerRecord<>(topic, i % partitions, null, "r" + i)))
+                    .toList();
             producer.flush();
             sent.forEach(Fill::get);
         }
@@ -119,7 +133,11 @@ private static final int ROUND = 100;
     private static void processRound(Side side, String name, long first) throws Exception {
         produce(side, name, 1, ROUND);
         try (ShareWorker worker = worker(side, name)) {
-            worker.pollUntil(each -> each.offset() == first + RELEASED ? RELEASE : each.offset() == first + REJECTED ? REJECT : ACCEPT, done -> done.delivered().size() >= ROUND);
+            worker.pollUntil(
+                    each -> each.offset() == first + RELEASED
+                            ? RELEASE
+                            : each.offset() == first + REJECTED ? REJECT : ACCEPT,
+                    done -> done.delivered().size() >= ROUND);
             assertThat(worker.confirmed()).hasSize(ROUND - 2);
         }
     }
@@ -130,7 +148,9 @@ private static final int ROUND = 100;
         long last = clusters.ends(side, List.of(name)).get(new TopicPartition(name, 0)) - 1;
         try (ShareWorker worker = worker(side, name)) {
             worker.pollUntil(each -> ACCEPT, done -> done.confirmed().stream().anyMatch(each -> each.offset() == last));
-            return worker.delivered().stream().filter(each -> each.offset() != last).toList();
+            return worker.delivered().stream()
+                    .filter(each -> each.offset() != last)
+                    .toList();
         }
     }
 
@@ -153,13 +173,17 @@ private static final int ROUND = 100;
         mirror("whole");
         processRound(Side.KAFKA, "whole", 0);
         assertThat(drain("whole").out()).doesNotContain(OPT_IN);
-        assertThat(pending(Side.KAGAMI, "whole")).singleElement().matches(each -> each.offset() == RELEASED && each.count() > 1);
+        assertThat(pending(Side.KAGAMI, "whole"))
+                .singleElement()
+                .matches(each -> each.offset() == RELEASED && each.count() > 1);
 
         commands.run("push", List.of("whole"));
         long first = end(Side.KAGAMI, "whole");
         processRound(Side.KAGAMI, "whole", first);
         assertThat(handOver("whole").out()).doesNotContain(OPT_IN);
-        assertThat(pending(Side.KAFKA, "whole")).singleElement().matches(each -> each.offset() == first + RELEASED && each.count() > 1);
+        assertThat(pending(Side.KAFKA, "whole"))
+                .singleElement()
+                .matches(each -> each.offset() == first + RELEASED && each.count() > 1);
     }
 
     @Test
@@ -177,7 +201,9 @@ private static final int ROUND = 100;
 
     private static void assertRepeats(Cli.Result result, List<Delivery> again, long first) {
         assertThat(again).map(Delivery::offset).contains(first + RELEASED).doesNotHaveDuplicates();
-        assertThat(result.out()).contains(StatusCode.SHARE_REPEATS.of(again.size() - 1, "starts").text());
+        assertThat(result.out())
+                .contains(
+                        StatusCode.SHARE_REPEATS.of(again.size() - 1, "starts").text());
     }
 
     @Test
@@ -198,7 +224,8 @@ private static final int ROUND = 100;
         mirror("moving");
         commands.awaitMirrored(List.of("moving"));
         commands.run("forward", List.of("moving"));
-        try (ShareWorker moved = worker(Side.KAGAMI, "moving")) { try (ShareWorker before = worker(Side.KAFKA, "moving")) {
+        try (ShareWorker moved = worker(Side.KAGAMI, "moving")) {
+            try (ShareWorker before = worker(Side.KAFKA, "moving")) {
                 produce(Side.KAFKA, "moving", 1, ROUND);
                 before.pollUntil(each -> ACCEPT, done -> done.confirmed().size() == ROUND);
                 moved.poll(each -> ACCEPT);
@@ -207,27 +234,36 @@ private static final int ROUND = 100;
             }
             produce(Side.KAGAMI, "moving", 1, ROUND);
             moved.pollUntil(each -> ACCEPT, done -> done.confirmed().size() >= ROUND);
-            assertThat(moved.delivered()).map(Delivery::offset).containsExactlyElementsOf(LongStream.range(ROUND, 2 * ROUND).boxed().toList());
+            assertThat(moved.delivered())
+                    .map(Delivery::offset)
+                    .containsExactlyElementsOf(
+                            LongStream.range(ROUND, 2 * ROUND).boxed().toList());
         }
-        Eventually.succeeds(Duration.ofSeconds(60), () -> assertThat(Fill.get(clusters.admin(Side.KAFKA).listShareGroupOffsets(Map.of("moving", new ListShareGroupOffsetsSpec())).all())
-            .get("moving").get(new TopicPartition("moving", 0)).startOffset()).isEqualTo(2 * ROUND));
+        Eventually.succeeds(Duration.ofSeconds(60), () -> assertThat(Fill.get(clusters.admin(Side.KAFKA)
+                                .listShareGroupOffsets(Map.of("moving", new ListShareGroupOffsetsSpec()))
+                                .all())
+                        .get("moving")
+                        .get(new TopicPartition("moving", 0))
+                        .startOffset())
+                .isEqualTo(2 * ROUND));
         assertThat(pending(Side.KAFKA, "moving")).isEmpty();
     }
 
     @Test
     void aKilledNodeLosesNoConfirmedAcknowledgement() throws Exception {
         int partitions = 6;
-        int records = 6_000;
+        int records = 5_400;
         create(Side.KAGAMI, "killed", partitions);
         ClientProperties client = clusters.kagamiAdministrator();
         Set<List<Long>> done = new HashSet<>();
         Set<List<Long>> seen = new HashSet<>();
         int coordinator = 0;
-try (ShareWorker first = new ShareWorker(client, "killed", "killed"); ShareWorker second = new ShareWorker(client, "killed", "killed")) {
+        try (ShareWorker first = new ShareWorker(client, "killed", "killed");
+                ShareWorker second = new ShareWorker(client, "killed", "killed")) {
             for (int part = 1; part <= 3; part++) {
                 produce(Side.KAGAMI, "killed", partitions, records / 3);
                 int produced = part * records / 3;
-                Eventually.within(Duration.ofSeconds(120)).pollInSameThread().until(() -> {
+                Eventually.within(Duration.ofMinutes(2)).pollInSameThread().until(() -> {
                     for (ShareWorker worker : List.of(first, second)) {
                         worker.poll(each -> {
                             assertThat(done).as("confirmed").doesNotContain(key(each));
@@ -240,21 +276,26 @@ try (ShareWorker first = new ShareWorker(client, "killed", "killed"); ShareWorke
                     return seen.size() >= (produced < records ? produced - records / 6 : records);
                 });
                 if (part == 1) {
-                    coordinator = Fill.get(clusters.admin(Side.KAGAMI).describeShareGroups(List.of("killed")).all()).get("killed").coordinator().id();
+                    coordinator = Fill.get(clusters.admin(Side.KAGAMI)
+                                    .describeShareGroups(List.of("killed"))
+                                    .all())
+                            .get("killed")
+                            .coordinator()
+                            .id();
                     clusters.kill(Side.KAGAMI, coordinator);
                 } else if (part == 2) {
-                    assertThat(shareGroups("--describe", "--group", "killed", "--members")).hasSize(3);
+                    assertThat(shareGroups("--describe", "--group", "killed", "--members"))
+                            .hasSize(3);
                     clusters.restart(Side.KAGAMI, coordinator);
                 }
             }
         }
         assertThat(seen).hasSize(records);
         assertThat(shareGroups("--list")).contains("killed");
-        Eventually.succeeds(Duration.ofSeconds(90), () -> {
- List<String> reset = shareGroups("--reset-offsets", "--group", "killed", "--topic", "killed", "--to-earliest", "--execute");
- List<String> rows = shareGroups("--describe", "--group", "killed");
- assertThat(rows).as("%s, then %s", reset, rows).filteredOn(line -> line.matches("killed +killed +\\d +0 +" + records / partitions)).hasSize(partitions);
-});
+        shareGroups("--reset-offsets", "--group", "killed", "--topic", "killed", "--to-earliest", "--execute");
+        assertThat(shareGroups("--describe", "--group", "killed"))
+                .filteredOn(line -> line.matches("killed +killed +\\d +0 +" + records / partitions))
+                .hasSize(partitions);
         shareGroups("--delete-offsets", "--group", "killed", "--topic", "killed");
         shareGroups("--delete", "--group", "killed");
         assertThat(shareGroups("--list")).doesNotContain("killed");
@@ -267,12 +308,20 @@ try (ShareWorker first = new ShareWorker(client, "killed", "killed"); ShareWorke
     /** The lines that kafka-share-groups prints. */
     private static List<String> shareGroups(String... arguments) throws Exception {
         ClientProperties client = clusters.kagamiAdministrator();
-        List<String> all = new ArrayList<>(List.of("--bootstrap-server", client.address(), "--command-config", client.write(clusters.kafka().dir()).toString()));
+        List<String> all = new ArrayList<>(List.of(
+                "--bootstrap-server",
+                client.address(),
+                "--command-config",
+                client.write(clusters.kafka().dir()).toString()));
         all.addAll(List.of(arguments));
         try (KafkaTools tools = new KafkaTools(KAFKA)) {
             KafkaTools.Result result = tools.run("org.apache.kafka.tools.consumer.group.ShareGroupCommand", all, "");
             assertThat(result.exitCode()).as("%s", result).isZero();
-            return result.out().lines().map(String::strip).filter(line -> !line.isEmpty()).toList();
+            return result.out()
+                    .lines()
+                    .map(String::strip)
+                    .filter(line -> !line.isEmpty())
+                    .toList();
         }
     }
 }

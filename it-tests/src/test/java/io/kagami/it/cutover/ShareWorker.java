@@ -1,16 +1,17 @@
 package io.kagami.it.cutover;
-import java.util.ArrayList;
+
+import io.kagami.it.support.Eventually;
 import io.kagami.it.support.security.ClientProperties;
 import java.time.Duration;
-import io.kagami.it.support.Eventually;
-import java.util.function.Function;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import java.util.function.Predicate;
-import org.apache.kafka.common.serialization.StringDeserializer;
-
-import org.apache.kafka.clients.consumer.KafkaShareConsumer;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
+import org.apache.kafka.clients.consumer.KafkaShareConsumer;
+import org.apache.kafka.common.serialization.StringDeserializer;
+
 /** One of Kafka's share consumers, which acknowledges explicitly. One thread at a time. */
 final class ShareWorker implements AutoCloseable {
     record Delivery(int partition, long offset, int count) {}
@@ -20,7 +21,12 @@ final class ShareWorker implements AutoCloseable {
     private final List<Delivery> confirmed = new ArrayList<>();
 
     ShareWorker(ClientProperties client, String group, String topic) {
-        consumer = new KafkaShareConsumer<>(client.with("group.id", group).with("share.acknowledgement.mode", "explicit").configs(), new StringDeserializer(), new StringDeserializer());
+        consumer = new KafkaShareConsumer<>(
+                client.with("group.id", group)
+                        .with("share.acknowledgement.mode", "explicit")
+                        .configs(),
+                new StringDeserializer(),
+                new StringDeserializer());
         consumer.subscribe(List.of(topic));
     }
 
@@ -29,7 +35,8 @@ final class ShareWorker implements AutoCloseable {
         List<Delivery> accepted = new ArrayList<>();
         int before = delivered.size();
         for (ConsumerRecord<String, String> record : consumer.poll(Duration.ofMillis(500))) {
-            Delivery delivery = new Delivery(record.partition(), record.offset(), record.deliveryCount().orElseThrow());
+            Delivery delivery = new Delivery(
+                    record.partition(), record.offset(), record.deliveryCount().orElseThrow());
             AcknowledgeType type = verdict.apply(delivery);
             delivered.add(delivery);
             consumer.acknowledge(record, type);
@@ -38,8 +45,8 @@ final class ShareWorker implements AutoCloseable {
             }
         }
         consumer.commitSync().forEach((partition, error) -> accepted.stream()
-            .filter(each -> error.isEmpty() && each.partition() == partition.partition())
-            .forEach(confirmed::add));
+                .filter(each -> error.isEmpty() && each.partition() == partition.partition())
+                .forEach(confirmed::add));
         return delivered.size() > before;
     }
 

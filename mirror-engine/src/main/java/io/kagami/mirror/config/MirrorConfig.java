@@ -67,7 +67,9 @@ public record MirrorConfig(
      */
     public record Syncs(
             TopicSelector groups,
-            int groupsEveryMs, boolean shareAcknowledgements, boolean destructiveConfigs,
+            int groupsEveryMs,
+            boolean shareAcknowledgements,
+            boolean destructiveConfigs,
             AclRules aclsInclude,
             AclRules aclsExclude) {
         public boolean syncsAcls() {

@@ -83,7 +83,9 @@ public final class MirrorConfigReader {
     private MirrorConfig.Syncs syncs() {
         return new MirrorConfig.Syncs(
                 TopicSelector.of(patterns(MirrorKey.GROUPS_INCLUDE), patterns(MirrorKey.GROUPS_EXCLUDE)),
-                has(MirrorKey.GROUPS_INTERVAL) ? number(MirrorKey.GROUPS_INTERVAL, 1000, 86_400_000) : 0, either(MirrorKey.SHARE_ACKNOWLEDGEMENTS, "false", "true"), either(MirrorKey.CONFIG_DESTRUCTIVE, "hold", "apply"),
+                has(MirrorKey.GROUPS_INTERVAL) ? number(MirrorKey.GROUPS_INTERVAL, 1000, 86_400_000) : 0,
+                either(MirrorKey.SHARE_ACKNOWLEDGEMENTS, "false", "true"),
+                either(MirrorKey.CONFIG_DESTRUCTIVE, "hold", "apply"),
                 aclRules(MirrorKey.ACLS_INCLUDE),
                 aclRules(MirrorKey.ACLS_EXCLUDE));
     }

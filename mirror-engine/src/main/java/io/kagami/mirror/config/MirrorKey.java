@@ -160,8 +160,12 @@ public enum MirrorKey {
             "",
             ConfigDef.Type.LIST,
             "Regular expressions for groups whose committed offsets are not synced."),
-    SHARE_ACKNOWLEDGEMENTS("groups.share.acknowledgements", "false", ConfigDef.Type.BOOLEAN, "Whether to copy the acknowledgements and delivery counts of share groups, and not only their start offsets. It needs CLUSTER_ACTION on the source."),
-GROUPS_INTERVAL(
+    SHARE_ACKNOWLEDGEMENTS(
+            "groups.share.acknowledgements",
+            "false",
+            ConfigDef.Type.BOOLEAN,
+            "Whether to copy the acknowledgements and delivery counts of share groups, and not only their start offsets. It needs CLUSTER_ACTION on the source."),
+    GROUPS_INTERVAL(
             "groups.sync.interval.ms",
             "",
             ConfigDef.Type.INT,

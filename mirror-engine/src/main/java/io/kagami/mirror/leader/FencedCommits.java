@@ -1,8 +1,8 @@
 package io.kagami.mirror.leader;
-import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.group.GroupRules;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;
@@ -49,21 +49,23 @@ final class FencedCommits {
                 FencedOffset.range(log),
                 below -> epochAt(offset.partition(), log, below));
         return new Change(
-                offset.expected(),
-                committed(offset, epoch, log),
-                offset.evenIfSubscribed(),
-                log.leaderEpoch());
+                offset.expected(), committed(offset, epoch, log), offset.evenIfSubscribed(), log.leaderEpoch());
     }
 
     /** A range above the high watermark would mark the records as acknowledged that get its offsets after a failover. */
-private static Committed committed(FencedOffset offset, int epoch, Position log) {
- String metadata = offset.original().metadata();
- return ShareState.isIn(metadata)
-  ? new Committed(offset.offset(), -1, ShareState.parse(offset.offset(), metadata).below(Math.max(offset.offset(), log.highWatermark())).metadata())
-  : new Committed(offset.offset(), epoch, metadata);
-}
+    private static Committed committed(FencedOffset offset, int epoch, Position log) {
+        String metadata = offset.original().metadata();
+        return ShareState.isIn(metadata)
+                ? new Committed(
+                        offset.offset(),
+                        -1,
+                        ShareState.parse(offset.offset(), metadata)
+                                .below(Math.max(offset.offset(), log.highWatermark()))
+                                .metadata())
+                : new Committed(offset.offset(), epoch, metadata);
+    }
 
-/** Searches the epoch history backwards, because committed offsets are usually near the end. */
+    /** Searches the epoch history backwards, because committed offsets are usually near the end. */
     private int epochAt(MirrorPartition id, Position log, long offset) {
         if (offset < log.startOffset() || offset >= log.endOffset()) {
             return -1;

@@ -21,7 +21,8 @@ public interface SyncedOffsets {
         private static final int REFUSAL = -3;
         private static final int FIRST_WRITE_BACK = -16;
 
-        /** Of no partition: how many records of the topic a share group would get again. Format 7 has a group's type here. */ public static Key ofShareRepeats(String group, Uuid topicId) {
+        /** Of no partition: how many records of the topic a share group would get again. Format 7 has a group's type here. */
+        public static Key ofShareRepeats(String group, Uuid topicId) {
             return new Key(group, topicId, SHARE_REPEATS);
         }
 

@@ -1,10 +1,10 @@
 package io.kagami.mirror.source;
-import io.kagami.mirror.loop.Flow;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.loop.Batcher;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.client.AnswerLost;
@@ -62,7 +62,7 @@ public final class SourceCluster {
     private static final int LEADER_ONLY_FETCH = 10;
 
     private final MirrorContext mirror;
-private SourceShares shares;
+    private SourceShares shares;
     private ClusterClient client;
     private final Consumer<String> onWrongCluster;
     private final Map<String, Topic> topics = new HashMap<>();
@@ -429,11 +429,13 @@ private SourceShares shares;
     }
 
     public SourceShares shares() {
- if (shares == null) { shares = new SourceShares(mirror, new TargetClient(new Flow(mirror.executor()), this)); }
- return shares;
-}
+        if (shares == null) {
+            shares = new SourceShares(mirror, new TargetClient(new Flow(mirror.executor()), this));
+        }
+        return shares;
+    }
 
-public SourceMirrors mirrors() {
+    public SourceMirrors mirrors() {
         return mirrors;
     }
 

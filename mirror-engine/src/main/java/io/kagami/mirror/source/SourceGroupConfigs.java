@@ -1,5 +1,4 @@
 package io.kagami.mirror.source;
-import java.util.stream.Stream;
 
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
@@ -14,6 +13,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 
 /** One read of the configs of source groups, which needs DESCRIBE_CONFIGS on each. Used on the mirror's loop only. */
 public final class SourceGroupConfigs {
@@ -21,20 +21,22 @@ public final class SourceGroupConfigs {
 
     private static final String DEAD_LETTER_TOPIC = "errors.deadletterqueue.topic.name";
 
-private final List<String> keys;
-    private final Found found = new Found(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeMap<>(), new TreeSet<>());
+    private final List<String> keys;
+    private final Found found =
+            new Found(new TreeMap<>(), new TreeMap<>(), new TreeSet<>(), new TreeMap<>(), new TreeSet<>());
 
     /**
      * Each requested group is in one of {@code overrides}, {@code denied} and {@code failures}.
      *
      * @param defaults the values that groups inherit from the source's brokers
- * @param deadLettering the groups that have a dead-letter queue
+     * @param deadLettering the groups that have a dead-letter queue
      */
     public record Found(
             Map<String, Map<String, String>> overrides,
             Map<String, String> defaults,
             Set<String> denied,
-            Map<String, String> failures, Set<String> deadLettering) {}
+            Map<String, String> failures,
+            Set<String> deadLettering) {}
 
     private SourceGroupConfigs(Set<String> keys) {
         this.keys = Stream.concat(keys.stream(), Stream.of(DEAD_LETTER_TOPIC)).toList();
@@ -66,7 +68,11 @@ private final List<String> keys;
     private void onConfigs(String group, List<ConfigEntry> configs) {
         Map<String, String> overrides = new TreeMap<>();
         for (ConfigEntry config : configs) {
-            if (config.name().equals(DEAD_LETTER_TOPIC)) { if (config.value() != null && !config.value().isBlank()) { found.deadLettering().add(group); } } else if (keys.contains(config.name()) && config.value() != null) {
+            if (config.name().equals(DEAD_LETTER_TOPIC)) {
+                if (config.value() != null && !config.value().isBlank()) {
+                    found.deadLettering().add(group);
+                }
+            } else if (keys.contains(config.name()) && config.value() != null) {
                 Map<String, String> values =
                         config.source() == ConfigEntry.GROUP_OVERRIDE ? overrides : found.defaults();
                 values.put(config.name(), config.value().trim());

@@ -1,6 +1,4 @@
 package io.kagami.mirror.source;
-import java.util.ArrayList;
-import java.util.function.Function;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
@@ -17,6 +15,7 @@ import io.kagami.protocol.client.admin.GroupCalls;
 import io.kagami.protocol.client.admin.GroupOffsetCalls;
 import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
 import io.kagami.protocol.client.admin.Result;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -28,6 +27,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
@@ -48,9 +48,11 @@ public final class SourceGroups {
 
     private static final int NAMED_ROWS_PER_REQUEST = 10_000;
     /** The group types that the destination can coordinate only once all its nodes have format 8. */
-public enum Unsupported { SHARE, STREAMS;
+    public enum Unsupported {
+        SHARE,
+        STREAMS;
 
-/** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
+        /** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
         public static Optional<Unsupported> of(ListedGroup group) {
             return Stream.of(values())
                     .filter(type -> type.name().equalsIgnoreCase(group.groupType())
@@ -69,11 +71,11 @@ public enum Unsupported { SHARE, STREAMS;
             TopicSelector selected, Set<String> known, List<String> literal, Set<At> partitions, boolean stable) {}
 
     /**
- * One group's offsets. All maps are empty if the group does not exist.
- *
- * @param shares of a share group, also those without a start offset; the others are in {@code committed} as a {@link ShareState}
- */
-public record Offsets(Map<At, There> committed, Map<At, Errors> errors, Map<At, SourceShares.Row> shares) {
+     * One group's offsets. All maps are empty if the group does not exist.
+     *
+     * @param shares of a share group, also those without a start offset; the others are in {@code committed} as a {@link ShareState}
+     */
+    public record Offsets(Map<At, There> committed, Map<At, Errors> errors, Map<At, SourceShares.Row> shares) {
         public boolean has(At at) {
             return committed.containsKey(at) || errors.containsKey(at);
         }
@@ -101,8 +103,8 @@ public record Offsets(Map<At, There> committed, Map<At, Errors> errors, Map<At, 
     private final Map<Integer, Connection> connections = new TreeMap<>();
     private final Map<Integer, Set<String>> listed = new HashMap<>();
     private final Set<String> expected = new HashSet<>();
-/** The listed groups that are not share groups. */
-private final Set<String> ofConsumers = new HashSet<>();
+    /** The listed groups that are not share groups. */
+    private final Set<String> ofConsumers = new HashSet<>();
     /** Groups for which offsets or a final error have arrived. */
     private final Set<String> resolved = new HashSet<>();
 
@@ -206,8 +208,11 @@ private final Set<String> ofConsumers = new HashSet<>();
             }
             Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
             boolean share = unsupported.get(group.groupId()) == Unsupported.SHARE;
-if ((!share || source.shares().isEnabled()) && reader.admits(group.groupId())) { String id = LongNames.share(group.groupId());
-if (!share) { ofConsumers.add(id); }
+            if ((!share || source.shares().isEnabled()) && reader.admits(group.groupId())) {
+                String id = LongNames.share(group.groupId());
+                if (!share) {
+                    ofConsumers.add(id);
+                }
                 listed.get(node).add(id);
                 expected.add(id);
             }
@@ -284,38 +289,58 @@ if (!share) { ofConsumers.add(id); }
     private void send(
             Connection connection, List<String> groups, int version, Map<String, Offsets> found, Runnable next) {
         Consumer<Throwable> failed = failure -> {
-  problem("source broker " + connection.node().id() + " did not return group offsets: " + Texts.reason(failure));
-  next.run();
-};
-executor.onComplete(call(groups, version).sendTo(connection::send), results -> {
-  List<String> shares = new ArrayList<>();
-  results.forEach((group, result) -> {
-    if (mayBeShareGroup(connection, group, result)) { shares.add(group); } else { onResult(group, result, this::offsets, found); }
-  });
-  if (shares.isEmpty()) { next.run(); return; }
-  executor.onComplete(source.shares().read(connection::send, shares, query.partitions()::contains), read -> {
-    read.forEach((group, result) -> onResult(group, result, SourceGroups::ofShareGroup, found));
-    next.run();
-  }, failed);
-}, failed);
-}
+            problem("source broker " + connection.node().id() + " did not return group offsets: "
+                    + Texts.reason(failure));
+            next.run();
+        };
+        executor.onComplete(
+                call(groups, version).sendTo(connection::send),
+                results -> {
+                    List<String> shares = new ArrayList<>();
+                    results.forEach((group, result) -> {
+                        if (mayBeShareGroup(connection, group, result)) {
+                            shares.add(group);
+                        } else {
+                            onResult(group, result, this::offsets, found);
+                        }
+                    });
+                    if (shares.isEmpty()) {
+                        next.run();
+                        return;
+                    }
+                    executor.onComplete(
+                            source.shares().read(connection::send, shares, query.partitions()::contains),
+                            read -> {
+                                read.forEach(
+                                        (group, result) -> onResult(group, result, SourceGroups::ofShareGroup, found));
+                                next.run();
+                            },
+                            failed);
+                },
+                failed);
+    }
 
-/** OffsetFetch shows a share group as one without offsets. */
-private boolean mayBeShareGroup(Connection connection, String group, Result<List<Fetched>> result) {
-  return !ofConsumers.contains(group) && (result.ok() ? result.value().isEmpty() : result.error() == Errors.GROUP_ID_NOT_FOUND)
-    && source.shares().isEnabled() && connection.version(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS.id).isPresent();
-}
+    /** OffsetFetch shows a share group as one without offsets. */
+    private boolean mayBeShareGroup(Connection connection, String group, Result<List<Fetched>> result) {
+        return !ofConsumers.contains(group)
+                && (result.ok() ? result.value().isEmpty() : result.error() == Errors.GROUP_ID_NOT_FOUND)
+                && source.shares().isEnabled()
+                && connection.version(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS.id).isPresent();
+    }
 
-private static Offsets ofShareGroup(Map<At, SourceShares.Row> rows) {
-  Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), rows);
-  rows.forEach((at, row) -> {
-    if (row.error() != Errors.NONE) { offsets.errors().put(at, row.error()); }
-    else if (row.state() != null) { offsets.committed().put(at, row.state().toOffset()); }
-  });
-  return offsets;
-}
+    private static Offsets ofShareGroup(Map<At, SourceShares.Row> rows) {
+        Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), rows);
+        rows.forEach((at, row) -> {
+            if (row.error() != Errors.NONE) {
+                offsets.errors().put(at, row.error());
+            } else if (row.state() != null) {
+                offsets.committed().put(at, row.state().toOffset());
+            }
+        });
+        return offsets;
+    }
 
-private Call<Map<String, Result<List<Fetched>>>> call(List<String> groups, int version) {
+    private Call<Map<String, Result<List<Fetched>>>> call(List<String> groups, int version) {
         List<TopicPartition> partitions =
                 namesPartitions(version) ? TargetLogs.topicPartitions(query.partitions()) : null;
         return version < GroupOffsetCalls.MANY_GROUPS_FROM
@@ -323,7 +348,8 @@ private Call<Map<String, Result<List<Fetched>>>> call(List<String> groups, int v
                 : GroupOffsetCalls.fetchMany(groups, partitions, requiresStable(version));
     }
 
-    private <V> void onResult(String group, Result<V> result, Function<V, Offsets> convert, Map<String, Offsets> found) {
+    private <V> void onResult(
+            String group, Result<V> result, Function<V, Offsets> convert, Map<String, Offsets> found) {
         if (result.isOmitted() || result.error() == Errors.NOT_COORDINATOR) {
             return;
         }

@@ -117,8 +117,7 @@ public final class SourceMembers {
                                 if (group.protocolType().isEmpty() && selected.test(group.groupId())) {
                                     standalone.add(group.groupId());
                                 }
-                                if (!"Empty".equals(group.groupState())
-                                        ) {
+                                if (!"Empty".equals(group.groupState())) {
                                     wanted.add(group.groupId());
                                     coordinators.put(group.groupId(), node);
                                 }

@@ -1,32 +1,33 @@
 package io.kagami.mirror.source;
-import org.apache.kafka.common.protocol.ApiKeys;
-import java.util.ArrayList;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.Causes;
-import java.util.concurrent.CompletableFuture;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.Endpoint;
-import org.apache.kafka.common.protocol.Errors;
 import io.kagami.protocol.client.admin.GroupCalls;
+import io.kagami.protocol.client.admin.Result;
+import io.kagami.protocol.client.admin.ShareGroupCalls;
+import io.kagami.protocol.client.admin.ShareGroupCalls.Described;
+import io.kagami.protocol.client.admin.ShareGroupCalls.Start;
+import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import io.kagami.mirror.MirrorContext;
-import io.kagami.protocol.status.Notice;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
-import io.kagami.protocol.Printable;
-import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.protocol.client.admin.ShareGroupCalls;
-import io.kagami.mirror.core.group.ShareState;
-import io.kagami.protocol.status.StatusCode;
-import io.kagami.protocol.platform.Tasks;
-import io.kagami.mirror.Texts;
 import org.apache.kafka.common.TopicPartition;
-import io.kagami.protocol.client.UnsupportedApi;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 
-import io.kagami.protocol.client.admin.ShareGroupCalls.Described;
-import io.kagami.protocol.client.admin.ShareGroupCalls.Start;
-import io.kagami.protocol.client.admin.Result;
 /**
  * Reads and sets the state of the other cluster's share groups: start offsets, and with {@code groups.share.acknowledgements} all that lies above them.
  * Used on the mirror's loop only.
@@ -62,36 +63,51 @@ public final class SourceShares {
     }
 
     /** @param repeats by group, the records that it would get again */
-public List<Notice> notices(Map<String, Long> repeats) {
- List<Notice> notices = new ArrayList<>();
- if (!repeats.isEmpty()) {
-  notices.add(StatusCode.SHARE_REPEATS.of(repeats.values().stream().mapToLong(Long::longValue).sum(), Texts.named(repeats.keySet(), Printable::of)));
-  if (denied && isOptedIn()) { notices.add(StatusCode.SHARE_STATE_DENIED.of()); }
- }
- return notices;
-}
+    public List<Notice> notices(Map<String, Long> repeats) {
+        List<Notice> notices = new ArrayList<>();
+        if (!repeats.isEmpty()) {
+            notices.add(StatusCode.SHARE_REPEATS.of(
+                    repeats.values().stream().mapToLong(Long::longValue).sum(),
+                    Texts.named(repeats.keySet(), Printable::of)));
+            if (denied && isOptedIn()) {
+                notices.add(StatusCode.SHARE_STATE_DENIED.of());
+            }
+        }
+        return notices;
+    }
 
     public CompletableFuture<Boolean> copiesAcknowledgements(String group) {
-        return isOptedIn() ? states.isAllowed(group).thenApply(allowed -> {
-            denied = !allowed;
-            return allowed;
-        }) : CompletableFuture.completedFuture(false);
+        return isOptedIn()
+                ? states.isAllowed(group).thenApply(allowed -> {
+                    denied = !allowed;
+                    return allowed;
+                })
+                : CompletableFuture.completedFuture(false);
     }
 
     /** A group of another type has no rows. */
-    CompletableFuture<Map<String, Result<Map<At, Row>>>> read(Endpoint coordinator, List<String> groups, Predicate<At> wanted) {
+    CompletableFuture<Map<String, Result<Map<At, Row>>>> read(
+            Endpoint coordinator, List<String> groups, Predicate<At> wanted) {
         return client.flow().on(ShareGroupCalls.offsets(coordinator, groups)).thenCompose(described -> {
-            String any = groups.stream().filter(group -> described.get(group).ok() && !described.get(group).value().isEmpty()).findFirst().orElse(null);
-            return (any == null ? CompletableFuture.completedFuture(false) : copiesAcknowledgements(any)).thenCompose(whole -> rows(described, wanted, whole));
+            String any = groups.stream()
+                    .filter(group -> described.get(group).ok()
+                            && !described.get(group).value().isEmpty())
+                    .findFirst()
+                    .orElse(null);
+            return (any == null ? CompletableFuture.completedFuture(false) : copiesAcknowledgements(any))
+                    .thenCompose(whole -> rows(described, wanted, whole));
         });
     }
 
-    private CompletableFuture<Map<String, Result<Map<At, Row>>>> rows(Map<String, Result<List<Described>>> described, Predicate<At> wanted, boolean whole) {
+    private CompletableFuture<Map<String, Result<Map<At, Row>>>> rows(
+            Map<String, Result<List<Described>>> described, Predicate<At> wanted, boolean whole) {
         Map<String, Result<Map<At, Row>>> results = new LinkedHashMap<>();
         List<CompletableFuture<Void>> reads = new ArrayList<>();
         described.forEach((group, result) -> {
             Map<At, Row> rows = new HashMap<>();
-            results.put(group, new Result<>(result.ok() ? rows : null, result.errorCode(), result.message(), result.failure()));
+            results.put(
+                    group,
+                    new Result<>(result.ok() ? rows : null, result.errorCode(), result.message(), result.failure()));
             for (Described each : result.ok() ? result.value() : List.<Described>of()) {
                 if (wanted.test(at(each))) {
                     reads.add(row(group, each, whole).thenAccept(row -> rows.put(at(each), row)));
@@ -108,12 +124,18 @@ public List<Notice> notices(Map<String, Long> repeats) {
     private CompletableFuture<Row> row(String group, Described described, boolean whole) {
         Start start = described.result().value();
         if (start == null || start.offset() < 0) {
-            return CompletableFuture.completedFuture(new Row(null, described.result().error(), -1, false));
+            return CompletableFuture.completedFuture(
+                    new Row(null, described.result().error(), -1, false));
         }
         return whole
-            ? states.read(group, described.partition(), start.leaderEpoch())
-                .thenApply(read -> new Row(read.ok() && read.value().startOffset() >= 0 ? read.value() : null, read.error(), start.lag(), true))
-            : CompletableFuture.completedFuture(new Row(ShareState.at(start.offset()), Errors.NONE, start.lag(), false));
+                ? states.read(group, described.partition(), start.leaderEpoch())
+                        .thenApply(read -> new Row(
+                                read.ok() && read.value().startOffset() >= 0 ? read.value() : null,
+                                read.error(),
+                                start.lag(),
+                                true))
+                : CompletableFuture.completedFuture(
+                        new Row(ShareState.at(start.offset()), Errors.NONE, start.lag(), false));
     }
 
     /** The rows of a group that has no members before and after they are read; otherwise none. */
@@ -121,39 +143,61 @@ public List<Notice> notices(Map<String, Long> repeats) {
         return client.cluster().coordinator(group).thenCompose(node -> {
             Endpoint coordinator = Endpoint.of(client.cluster().client(), node.id());
             return isEmpty(coordinator, group).thenCompose(before -> read(coordinator, List.of(group), at -> before)
-                .thenCompose(rows -> isEmpty(coordinator, group).thenApply(after -> after && rows.get(group).ok() ? rows.get(group).value() : Map.<At, Row>of())));
+                    .thenCompose(rows -> isEmpty(coordinator, group)
+                            .thenApply(after -> after && rows.get(group).ok()
+                                    ? rows.get(group).value()
+                                    : Map.<At, Row>of())));
         });
     }
 
     private CompletableFuture<Boolean> isEmpty(Endpoint coordinator, String group) {
-        return client.flow().on(GroupCalls.describeShare(List.of(group)).sendTo(coordinator))
-            .thenApply(results -> results.get(group).ok() && results.get(group).value().members() == 0);
+        return client.flow()
+                .on(GroupCalls.describeShare(List.of(group)).sendTo(coordinator))
+                .thenApply(results ->
+                        results.get(group).ok() && results.get(group).value().members() == 0);
     }
 
     /** It can be repeated. If it fails midway, the group has its start offsets, and so skips nothing. */
     CompletableFuture<Void> write(Endpoint coordinator, String group, Map<At, ShareState> changes) {
         Map<TopicPartition, Long> starts = new LinkedHashMap<>();
         changes.forEach((at, state) -> starts.put(TargetLogs.topicPartition(at), state.startOffset()));
-        return client.flow().on(ShareGroupCalls.alter(group, starts).sendTo(coordinator))
-            .exceptionallyCompose(failure -> CompletableFuture.failedFuture(Causes.of(failure) instanceof UnsupportedApi
-                ? new Refused(Errors.UNSUPPORTED_VERSION.code(), "the target has no share groups") : failure))
-            .thenCompose(results -> {
-                results.values().forEach(result -> TargetClient.check(ApiKeys.ALTER_SHARE_GROUP_OFFSETS, result));
-                return changes.values().stream().allMatch(state -> state.ranges().isEmpty()) ? CompletableFuture.completedFuture(false) : copiesAcknowledgements(group);
-            })
-            .thenCompose(whole -> whole ? writeRanges(coordinator, group, changes) : CompletableFuture.completedFuture(null));
+        return client.flow()
+                .on(ShareGroupCalls.alter(group, starts).sendTo(coordinator))
+                .exceptionallyCompose(failure -> CompletableFuture.failedFuture(
+                        Causes.of(failure) instanceof UnsupportedApi
+                                ? new Refused(Errors.UNSUPPORTED_VERSION.code(), "the target has no share groups")
+                                : failure))
+                .thenCompose(results -> {
+                    results.values().forEach(result -> TargetClient.check(ApiKeys.ALTER_SHARE_GROUP_OFFSETS, result));
+                    return changes.values().stream()
+                                    .allMatch(state -> state.ranges().isEmpty())
+                            ? CompletableFuture.completedFuture(false)
+                            : copiesAcknowledgements(group);
+                })
+                .thenCompose(whole ->
+                        whole ? writeRanges(coordinator, group, changes) : CompletableFuture.completedFuture(null));
     }
 
     private CompletableFuture<Void> writeRanges(Endpoint coordinator, String group, Map<At, ShareState> changes) {
-        return client.flow().on(ShareGroupCalls.offsets(coordinator, List.of(group))).thenCompose(described -> {
-            List<CompletableFuture<Result<?>>> writes = new ArrayList<>();
-            for (Described each : TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, described.get(group))) {
-                ShareState state = changes.get(at(each));
-                if (state != null && !state.ranges().isEmpty()) {
-                    writes.add(states.write(group, each.partition(), TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, each.result()).leaderEpoch(), state));
-                }
-            }
-            return Tasks.all(writes).thenAccept(results -> results.forEach(result -> TargetClient.check(ApiKeys.WRITE_SHARE_GROUP_STATE, result)));
-        });
+        return client.flow()
+                .on(ShareGroupCalls.offsets(coordinator, List.of(group)))
+                .thenCompose(described -> {
+                    List<CompletableFuture<Result<?>>> writes = new ArrayList<>();
+                    for (Described each :
+                            TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, described.get(group))) {
+                        ShareState state = changes.get(at(each));
+                        if (state != null && !state.ranges().isEmpty()) {
+                            writes.add(states.write(
+                                    group,
+                                    each.partition(),
+                                    TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, each.result())
+                                            .leaderEpoch(),
+                                    state));
+                        }
+                    }
+                    return Tasks.all(writes)
+                            .thenAccept(results -> results.forEach(
+                                    result -> TargetClient.check(ApiKeys.WRITE_SHARE_GROUP_STATE, result)));
+                });
     }
 }

@@ -1,10 +1,8 @@
 package io.kagami.mirror.source;
-import java.util.HashSet;
-import java.util.Set;
-import io.kagami.mirror.core.group.ShareState;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.At;
@@ -20,9 +18,11 @@ import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
 import io.kagami.protocol.client.admin.Result;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.kafka.common.TopicPartition;
@@ -60,18 +60,26 @@ public final class TargetGroups {
     }
 
     /** Whether the target could take the offsets of a share group, or those of any other type, under this group ID. True if it does not tell. */
-public CompletableFuture<Boolean> accepts(String group, boolean share) {
- return onCoordinator(group, coordinator -> GroupCalls.describe(coordinator, List.of(group)).thenCompose(results -> {
-   Result<GroupDescription> found = results.get(group);
-   if (!found.ok() || found.value().exists() || !share) {
-     return completedFuture(!found.ok() || found.value().share() == share);
-   }
-   return GroupCalls.describeShare(List.of(group)).sendTo(coordinator)
-     .handle((again, failure) -> failure == null ? again.get(group).error() != Errors.UNSUPPORTED_VERSION : !(Causes.of(failure) instanceof UnsupportedApi));
- })).exceptionallyCompose(failure -> isRefusal(Causes.of(failure)) ? completedFuture(true) : CompletableFuture.failedFuture(failure));
-}
+    public CompletableFuture<Boolean> accepts(String group, boolean share) {
+        return onCoordinator(group, coordinator -> GroupCalls.describe(coordinator, List.of(group))
+                        .thenCompose(results -> {
+                            Result<GroupDescription> found = results.get(group);
+                            if (!found.ok() || found.value().exists() || !share) {
+                                return completedFuture(
+                                        !found.ok() || found.value().share() == share);
+                            }
+                            return GroupCalls.describeShare(List.of(group))
+                                    .sendTo(coordinator)
+                                    .handle((again, failure) -> failure == null
+                                            ? again.get(group).error() != Errors.UNSUPPORTED_VERSION
+                                            : !(Causes.of(failure) instanceof UnsupportedApi));
+                        }))
+                .exceptionallyCompose(failure -> isRefusal(Causes.of(failure))
+                        ? completedFuture(true)
+                        : CompletableFuture.failedFuture(failure));
+    }
 
-/** False if the group cannot be described: the plan names a missing ACL or API. */
+    /** False if the group cannot be described: the plan names a missing ACL or API. */
     static boolean hasMembers(Result<GroupDescription> result) {
         SourceMembers.Members members = SourceMembers.Members.of(result);
         if (members.problem() != null && !isRefusal(result.error()) && !(result.failure() instanceof UnsupportedApi)) {
@@ -100,35 +108,52 @@ public CompletableFuture<Boolean> accepts(String group, boolean share) {
     }
 
     private CompletableFuture<Map<At, Long>> fetch(String group, List<TopicPartition> partitions, boolean stable) {
-        return send(group, GroupOffsetCalls.fetch(group, partitions, stable)).thenApply(results -> {
-            Map<At, Long> offsets = new HashMap<>();
-            for (Fetched row : TargetClient.value(ApiKeys.OFFSET_FETCH, results.get(group))) {
-                offsets.put(
-                        new At(row.partition().topic(), row.partition().partition()),
-                        TargetClient.value(ApiKeys.OFFSET_FETCH, row.result()).offset()); } return offsets; })
-.thenCompose(offsets -> offsets.isEmpty() ? shareOffsets(group, partitions) : completedFuture(offsets)); }
+        return send(group, GroupOffsetCalls.fetch(group, partitions, stable))
+                .thenApply(results -> {
+                    Map<At, Long> offsets = new HashMap<>();
+                    for (Fetched row : TargetClient.value(ApiKeys.OFFSET_FETCH, results.get(group))) {
+                        offsets.put(
+                                new At(row.partition().topic(), row.partition().partition()),
+                                TargetClient.value(ApiKeys.OFFSET_FETCH, row.result())
+                                        .offset());
+                    }
+                    return offsets;
+                })
+                .thenCompose(offsets -> offsets.isEmpty() ? shareOffsets(group, partitions) : completedFuture(offsets));
+    }
 
-/** @param partitions null for all */
-private CompletableFuture<Map<At, Long>> shareOffsets(String group, List<TopicPartition> partitions) {
- Set<TopicPartition> wanted = partitions == null ? null : new HashSet<>(partitions);
- return onCoordinator(group, coordinator -> client.cluster().shares().read(coordinator, List.of(group), at -> wanted == null || wanted.contains(TargetLogs.topicPartition(at))))
-  .thenApply(results -> {
-    Map<At, Long> offsets = new HashMap<>();
-    TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, results.get(group)).forEach((at, row) -> {
-      TargetClient.check(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, row.error().code(), null);
-      if (row.state() != null) { offsets.put(at, row.state().startOffset()); }
-    });
-    return offsets;
-  });
-}
+    /** @param partitions null for all */
+    private CompletableFuture<Map<At, Long>> shareOffsets(String group, List<TopicPartition> partitions) {
+        Set<TopicPartition> wanted = partitions == null ? null : new HashSet<>(partitions);
+        return onCoordinator(group, coordinator -> client.cluster()
+                        .shares()
+                        .read(
+                                coordinator,
+                                List.of(group),
+                                at -> wanted == null || wanted.contains(TargetLogs.topicPartition(at))))
+                .thenApply(results -> {
+                    Map<At, Long> offsets = new HashMap<>();
+                    TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, results.get(group))
+                            .forEach((at, row) -> {
+                                TargetClient.check(
+                                        ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
+                                        row.error().code(),
+                                        null);
+                                if (row.state() != null) {
+                                    offsets.put(at, row.state().startOffset());
+                                }
+                            });
+                    return offsets;
+                });
+    }
 
     /** Without leader epochs: a consumer would wait for ever for this cluster's, which the target never had. */
     public CompletableFuture<Void> commit(String group, Map<At, Committed> offsets) {
-if (offsets.values().stream().anyMatch(offset -> ShareState.isIn(offset.metadata()))) {
- Map<At, ShareState> states = new LinkedHashMap<>();
- offsets.forEach((at, offset) -> states.put(at, ShareState.parse(offset.offset(), offset.metadata())));
- return onCoordinator(group, coordinator -> client.cluster().shares().write(coordinator, group, states));
-}
+        if (offsets.values().stream().anyMatch(offset -> ShareState.isIn(offset.metadata()))) {
+            Map<At, ShareState> states = new LinkedHashMap<>();
+            offsets.forEach((at, offset) -> states.put(at, ShareState.parse(offset.offset(), offset.metadata())));
+            return onCoordinator(group, coordinator -> client.cluster().shares().write(coordinator, group, states));
+        }
         Map<TopicPartition, GroupOffsetCalls.Offset> rows = new LinkedHashMap<>();
         offsets.forEach((at, offset) -> rows.put(
                 TargetLogs.topicPartition(at), new GroupOffsetCalls.Offset(offset.offset(), -1, offset.metadata())));
@@ -154,7 +179,10 @@ if (offsets.values().stream().anyMatch(offset -> ShareState.isIn(offset.metadata
 
     private static boolean isRefusal(Errors error) {
         return error == Errors.GROUP_AUTHORIZATION_FAILED
-                || error == Errors.UNKNOWN_MEMBER_ID || error == Errors.NON_EMPTY_GROUP || error == Errors.UNSUPPORTED_VERSION || error == Errors.GROUP_ID_NOT_FOUND
+                || error == Errors.UNKNOWN_MEMBER_ID
+                || error == Errors.NON_EMPTY_GROUP
+                || error == Errors.UNSUPPORTED_VERSION
+                || error == Errors.GROUP_ID_NOT_FOUND
                 || error == Errors.OFFSET_METADATA_TOO_LARGE;
     }
 }

@@ -115,7 +115,7 @@ public final class TargetReaders {
         @Override
         public void onEnd(Map<String, SourceGroups.Unsupported> unsupported, boolean complete) {
             // Share groups are not read during an upgrade.
-unsupported.keySet().stream()
+            unsupported.keySet().stream()
                     .filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE)
                     .forEach(hidden::add);
             ended.complete(null);

@@ -1,8 +1,8 @@
 package io.kagami.mirror.sync;
-import io.kagami.mirror.core.group.GroupRules.There;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.cut.Piece;
+import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.SourceConnections;
@@ -40,8 +40,9 @@ public final class CommitTail {
     private final Map<Transaction, Set<Commit>> open = new HashMap<>();
 
     private Set<Commit> committed = new HashSet<>();
-private Map<String, Map<At, There>> shareOffsets = new HashMap<>();
-private final GroupSync.ShareListener shareListener = (group, at, value) -> shareOffsets.computeIfAbsent(group, any -> new HashMap<>()).put(at, value);
+    private Map<String, Map<At, There>> shareOffsets = new HashMap<>();
+    private final GroupSync.ShareListener shareListener = (group, at, value) ->
+            shareOffsets.computeIfAbsent(group, any -> new HashMap<>()).put(at, value);
     /** They are read twice, because a group coordinator shows a commit only a moment after its log does. */
     private Set<Commit> previous = Set.of();
 
@@ -59,7 +60,7 @@ private final GroupSync.ShareListener shareListener = (group, at, value) -> shar
         this.sync = sync;
         this.connections = connections;
         this.completeRound = completeRound;
-sync.addShareListener(shareListener);
+        sync.addShareListener(shareListener);
     }
 
     /**
@@ -125,13 +126,13 @@ sync.addShareListener(shareListener);
     }
 
     /** What the syncs have read of share groups since the last call, by group. Kafka does not write that to {@code __consumer_offsets}. */
-public Map<String, Map<At, There>> takeShareOffsets() {
- Map<String, Map<At, There>> taken = shareOffsets;
- shareOffsets = new HashMap<>();
- return taken;
-}
+    public Map<String, Map<At, There>> takeShareOffsets() {
+        Map<String, Map<At, There>> taken = shareOffsets;
+        shareOffsets = new HashMap<>();
+        return taken;
+    }
 
-private void onGap() {
+    private void onGap() {
         sinceMs = mirror.executor().elapsedMs();
         dueAtMs = sinceMs;
         completeRound.run();
@@ -139,7 +140,7 @@ private void onGap() {
 
     public void close() {
         closed = true;
-sync.removeShareListener(shareListener);
+        sync.removeShareListener(shareListener);
         connections.close();
     }
 }

@@ -84,9 +84,7 @@ final class Coverage {
     }
 
     private boolean isNew(SyncedOffsets.Key key, There value) {
-        return store.history(key)
-                .filter(history -> history.endsWith(value))
-                .isEmpty();
+        return store.history(key).filter(history -> history.endsWith(value)).isEmpty();
     }
 
     /**

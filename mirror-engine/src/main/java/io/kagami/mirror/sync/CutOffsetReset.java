@@ -1,10 +1,10 @@
 package io.kagami.mirror.sync;
-import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.loop.Flow;
@@ -105,7 +105,7 @@ final class CutOffsetReset {
         GroupOffsets atCut = cut.getOrDefault(row, new GroupOffsets(row.group(), row.topic(), false, Map.of()));
         There kept = atCut.offsets().get(log.id().partition());
         long current = standing.offset(log.at());
-boolean share = standing.offsets().values().stream().anyMatch(own -> ShareState.isIn(own.metadata()));
+        boolean share = standing.offsets().values().stream().anyMatch(own -> ShareState.isIn(own.metadata()));
         boolean follows =
                 mirror.config().syncs().groups().matches(row.group()) && (kept != null || !synced.isAbsent(key));
         boolean hasMoved = standing.subscribed().contains(row.topic())
@@ -116,8 +116,10 @@ boolean share = standing.offsets().values().stream().anyMatch(own -> ShareState.
                 set(row, log, current, log.mirroredEnd(), new There(own.offset(), own.leaderEpoch(), own.metadata()));
             }
         } else if (kept != null || isNew.test(log.id()) || share) {
-// Without an offset, a share group would start at the log end by default.
-There target = kept != null ? kept : share ? ShareState.at(0).toOffset() : new There(0, -1, "");
+            // Without an offset, a share group would start at the log end by default.
+            There found = kept == null ? new There(0, -1, "") : kept;
+            There target =
+                    share ? ShareState.parse(found.offset(), found.metadata()).toOffset() : found;
             set(row, log, current, range.clamp(Math.min(target.offset(), log.mirroredEnd())), target);
             toStore.put(key, new SyncedOffset(target.offset(), State.SYNCED));
         } else {

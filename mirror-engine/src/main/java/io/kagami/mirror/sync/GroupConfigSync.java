@@ -45,7 +45,7 @@ final class GroupConfigSync {
     private final Set<String> requested = new HashSet<>();
 
     private final Set<String> denied = new TreeSet<>();
-private final Set<String> deadLettering = new HashSet<>();
+    private final Set<String> deadLettering = new HashSet<>();
     private final Map<String, String> failures = new TreeMap<>();
     private final Map<String, String> sourceDefaults = new TreeMap<>();
     private long nextIntervalMs = Long.MIN_VALUE;
@@ -114,7 +114,8 @@ private final Set<String> deadLettering = new HashSet<>();
     private CompletableFuture<?> sync() {
         Set<String> groups = groupsOf(topics(topic -> topic.role().isFetched()), this::isSelected);
         denied.retainAll(groups);
-deadLettering.retainAll(groupsOf(deadLettering.isEmpty() ? List.of() : mirror.topicNames(), deadLettering::contains));
+        deadLettering.retainAll(
+                groupsOf(deadLettering.isEmpty() ? List.of() : mirror.topicNames(), deadLettering::contains));
         failures.keySet().retainAll(groups);
         groups.removeIf(group -> requested.contains(group) && !failures.containsKey(group));
         requested.addAll(groups);
@@ -123,8 +124,8 @@ deadLettering.retainAll(groupsOf(deadLettering.isEmpty() ? List.of() : mirror.to
                 .thenCompose(found -> {
                     denied.removeAll(groups);
                     denied.addAll(found.denied());
-deadLettering.removeAll(found.overrides().keySet());
-deadLettering.addAll(found.deadLettering());
+                    deadLettering.removeAll(found.overrides().keySet());
+                    deadLettering.addAll(found.deadLettering());
                     failures.keySet().removeAll(groups);
                     failures.putAll(found.failures());
                     sourceDefaults.putAll(found.defaults());
@@ -194,9 +195,13 @@ deadLettering.addAll(found.deadLettering());
                         failures.get(groups.iterator().next())));
     }
 
-    List<Notice> deadLetterQueues(Collection<String> topics) { return deadLettering.isEmpty() ? List.of() : UnsupportedGroups.deadLetterQueues(groupsOf(topics, deadLettering::contains)); }
+    List<Notice> deadLetterQueues(Collection<String> topics) {
+        return deadLettering.isEmpty()
+                ? List.of()
+                : UnsupportedGroups.deadLetterQueues(groupsOf(topics, deadLettering::contains));
+    }
 
-/** One notice for all groups whose configs the mirror's principal may not read. */
+    /** One notice for all groups whose configs the mirror's principal may not read. */
     List<Notice> denials() {
         return denied.isEmpty()
                 ? List.of()

@@ -1,6 +1,4 @@
 package io.kagami.mirror.sync;
-import io.kagami.mirror.ports.LocalGroups.Committed;
-import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -10,12 +8,14 @@ import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.group.GroupRules.Verdict;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -77,14 +77,16 @@ final class GroupSync {
     private final Deque<Runnable> rounds = new ArrayDeque<>();
 
     /** Empty unless an upgrade is in progress. */
-private final Map<String, SourceGroups.Unsupported> unsupported = new HashMap<>();
+    private final Map<String, SourceGroups.Unsupported> unsupported = new HashMap<>();
 
-private final List<ShareListener> shareListeners = new ArrayList<>();
+    private final List<ShareListener> shareListeners = new ArrayList<>();
 
-/** Gets each offset of a share group that a round has read. */
-interface ShareListener { void onOffset(String group, At at, There value); }
+    /** Gets each offset of a share group that a round has read. */
+    interface ShareListener {
+        void onOffset(String group, At at, There value);
+    }
 
-private GroupProblems lastProblems = new GroupProblems();
+    private GroupProblems lastProblems = new GroupProblems();
 
     /** The result of a round for some groups. */
     interface Obstacles {
@@ -101,11 +103,15 @@ private GroupProblems lastProblems = new GroupProblems();
 
     /** One offset that was read from the source. */
     private record Item(SyncedOffsets.Key key, At at, There source) {
- boolean isShare() { return ShareState.isIn(source.metadata()); }
+        boolean isShare() {
+            return ShareState.isIn(source.metadata());
+        }
 
- /** Empty ranges for any other group. */
- ShareState state() { return ShareState.parse(source.offset(), source.metadata()); }
-}
+        /** Empty ranges for any other group. */
+        ShareState state() {
+            return ShareState.parse(source.offset(), source.metadata());
+        }
+    }
 
     GroupSync(
             MirrorContext mirror,
@@ -124,21 +130,27 @@ private GroupProblems lastProblems = new GroupProblems();
         this.sourceCommits = new SourceCommits(mirror);
     }
 
-    void addShareListener(ShareListener listener) { shareListeners.add(listener); }
+    void addShareListener(ShareListener listener) {
+        shareListeners.add(listener);
+    }
 
-void removeShareListener(ShareListener listener) { shareListeners.remove(listener); }
+    void removeShareListener(ShareListener listener) {
+        shareListeners.remove(listener);
+    }
 
-/** Names the share groups of these topics that would get records again. */
-List<Notice> repeats(Collection<String> topics) { return shares.notices(topics); }
+    /** Names the share groups of these topics that would get records again. */
+    List<Notice> repeats(Collection<String> topics) {
+        return shares.notices(topics);
+    }
 
-SourceCommits sourceCommits() {
+    SourceCommits sourceCommits() {
         return sourceCommits;
     }
 
     /** Requires that the store is loaded. */
     void load() {
         synced.load();
-        
+
         refused.load();
     }
 
@@ -212,15 +224,19 @@ SourceCommits sourceCommits() {
 
     private void enqueue(Set<String> only, Trigger trigger, boolean stable, Consumer<Round> ended) {
         enqueue(() -> {
- // An ordinary round asks for the status of a topic without offsets only if it finds one.
- Map<Boolean, List<LocalTopic>> unused = mirror.cluster().topicsOf(mirror.name()).stream()
-   .filter(topic -> trigger == null || trigger.topics().contains(topic.name()))
-   .collect(Collectors.partitioningBy(topic -> only == null && !stable && !synced.has(topic.topicId()) && topic.role().isFetched()));
- leaders.logStatuses(unused.get(false), statuses -> new Round(only, trigger, ended).start(statuses, unused.get(true), stable));
-});
-}
+            // An ordinary round asks for the status of a topic without offsets only if it finds one.
+            Map<Boolean, List<LocalTopic>> unused = mirror.cluster().topicsOf(mirror.name()).stream()
+                    .filter(topic -> trigger == null || trigger.topics().contains(topic.name()))
+                    .collect(Collectors.partitioningBy(topic -> only == null
+                            && !stable
+                            && !synced.has(topic.topicId())
+                            && topic.role().isFetched()));
+            leaders.logStatuses(unused.get(false), statuses -> new Round(only, trigger, ended)
+                    .start(statuses, unused.get(true), stable));
+        });
+    }
 
-private void enqueue(Runnable round) {
+    private void enqueue(Runnable round) {
         rounds.add(round);
         if (rounds.size() == 1) {
             rounds.element().run();
@@ -241,7 +257,8 @@ private void enqueue(Runnable round) {
 
     /** Selected groups that cannot continue on the destination as they are. They may consume any topic. */
     List<Notice> unsynced() {
-        List<Notice> notes = new ArrayList<>(UnsupportedGroups.notices(unsupported, mirror.config().syncs().groups()));
+        List<Notice> notes = new ArrayList<>(
+                UnsupportedGroups.notices(unsupported, mirror.config().syncs().groups()));
         Set<String> denied = source.faults().deniedGroups();
         if (!denied.isEmpty()) {
             notes.add(StatusCode.GROUPS_DENIED.of(Texts.named(denied, Printable::of)));
@@ -258,7 +275,7 @@ private void enqueue(Runnable round) {
     List<Notice> differences(String topic) {
         List<Notice> notes = new ArrayList<>(unsynced());
         notes.addAll(refused(List.of(topic)));
-notes.addAll(repeats(List.of(topic)));
+        notes.addAll(repeats(List.of(topic)));
         // A drain has synced the offsets, perhaps under an earlier coordinator.
         boolean drained = mirror.cluster()
                 .topic(topic)
@@ -342,11 +359,14 @@ notes.addAll(repeats(List.of(topic)));
         }
 
         /** @param unused the topics that have no status, because no group had an offset for them */
-void start(List<LogStatus> statuses, List<LocalTopic> unused, boolean stable) { this.stable = stable;
-for (LocalTopic topic : unused) {
- topics.put(topic.name(), topic.topicId());
- for (int partition = 0; partition < topic.partitions(); partition++) { mirrored.add(new At(topic.name(), partition)); }
-}
+        void start(List<LogStatus> statuses, List<LocalTopic> unused, boolean stable) {
+            this.stable = stable;
+            for (LocalTopic topic : unused) {
+                topics.put(topic.name(), topic.topicId());
+                for (int partition = 0; partition < topic.partitions(); partition++) {
+                    mirrored.add(new At(topic.name(), partition));
+                }
+            }
             Set<Uuid> all = mirror.cluster().topicsOf(mirror.name()).stream()
                     .map(LocalTopic::topicId)
                     .collect(Collectors.toSet());
@@ -446,10 +466,15 @@ for (LocalTopic topic : unused) {
 
         @Override
         public void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
-shares.complete(groups, topics, stable && only == null, failure -> problems.failed("the offsets of share groups were not synced: " + Texts.reason(failure)), () -> onOffsets(groups, requestedAtMs, next));
-}
+            shares.complete(
+                    groups,
+                    topics,
+                    stable && only == null,
+                    failure -> problems.failed("the offsets of share groups were not synced: " + Texts.reason(failure)),
+                    () -> onOffsets(groups, requestedAtMs, next));
+        }
 
-private void onOffsets(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
+        private void onOffsets(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
             Set<String> omitted = new TreeSet<>();
             groups.forEach((group, offsets) -> known.getOrDefault(group, List.of()).stream()
                     .filter(at -> !offsets.has(at))
@@ -490,7 +515,9 @@ private void onOffsets(Map<String, Offsets> groups, long requestedAtMs, Runnable
                 offsets.committed().forEach((at, value) -> {
                     items.add(new Item(key(group, at), at, value));
                     coverage.onRead(key(group, at), value);
-if (offsets.shares().containsKey(at)) { shareListeners.forEach(listener -> listener.onOffset(group, at, value)); }
+                    if (offsets.shares().containsKey(at)) {
+                        shareListeners.forEach(listener -> listener.onOffset(group, at, value));
+                    }
                 });
                 if (!offsets.errors().isEmpty()
                         || offsets.committed().keySet().stream().anyMatch(at -> synced.isAbsent(key(group, at)))) {
@@ -505,7 +532,9 @@ if (offsets.shares().containsKey(at)) { shareListeners.forEach(listener -> liste
                 }
             });
             Consumer<Map<String, Standing>> store = standings -> {
-                items.removeIf(item -> !standings.containsKey(item.key().group()) || hasOtherType(item, standings.get(item.key().group())) || confirmUnchanged(item, standings.get(item.key().group()), requestedAtMs));
+                items.removeIf(item -> !standings.containsKey(item.key().group())
+                        || hasOtherType(item, standings.get(item.key().group()))
+                        || confirmUnchanged(item, standings.get(item.key().group()), requestedAtMs));
                 items.forEach(item -> noteAdvance(item, standings.get(item.key().group())));
                 readStatuses(items, statuses -> {
                     for (Item item : items) {
@@ -531,17 +560,23 @@ if (offsets.shares().containsKey(at)) { shareListeners.forEach(listener -> liste
         }
 
         private boolean hasOtherType(Item item, Standing standing) {
- Committed own = standing.offsets().get(item.at());
- boolean other = own != null && ShareState.isIn(own.metadata()) != item.isShare();
- if (other) {
-  problems.failed(item.at().topic(), "group " + Printable.of(item.key().group()) + " is a share group on only one of the clusters; delete it on the destination, or add it to groups.exclude");
- }
- return other;
-}
+            Committed own = standing.offsets().get(item.at());
+            boolean other = own != null && ShareState.isIn(own.metadata()) != item.isShare();
+            if (other) {
+                problems.failed(
+                        item.at().topic(),
+                        "group " + Printable.of(item.key().group())
+                                + " is a share group on only one of the clusters; delete it on the destination, or add it to groups.exclude");
+            }
+            return other;
+        }
 
-/** An offset that was written back is never ahead of the group's own. A share group commits only while it has members. */
-private void noteAdvance(Item item, Standing standing) { SyncedOffset last = synced.get(item.key()); if (!item.isShare() && item.source().offset()
-                    > Math.max(last == null ? -1 : last.sourceOffset(), standing.offset(item.at()))) {
+        /** An offset that was written back is never ahead of the group's own. A share group commits only while it has members. */
+        private void noteAdvance(Item item, Standing standing) {
+            SyncedOffset last = synced.get(item.key());
+            if (!item.isShare()
+                    && item.source().offset()
+                            > Math.max(last == null ? -1 : last.sourceOffset(), standing.offset(item.at()))) {
                 sourceCommits.onCommit(item.at().topic(), item.key().group(), last != null);
             }
         }
@@ -559,7 +594,13 @@ private void noteAdvance(Item item, Standing standing) { SyncedOffset last = syn
             boolean unchanged = !stable
                     && log != null
                     && FencedOffset.range(log).clamp(offset) == offset
-                    && standing.offset(item.at()) == offset && (!item.isShare() || standing.offsets().get(item.at()).metadata().equals(item.source().metadata())) && new SyncedOffset(offset, State.SYNCED).equals(synced.get(item.key()))
+                    && standing.offset(item.at()) == offset
+                    && (!item.isShare()
+                            || standing.offsets()
+                                    .get(item.at())
+                                    .metadata()
+                                    .equals(item.source().metadata()))
+                    && new SyncedOffset(offset, State.SYNCED).equals(synced.get(item.key()))
                     && !mirror.isRestoring(item.at().topic());
             if (unchanged) {
                 exact(item);
@@ -670,7 +711,8 @@ private void noteAdvance(Item item, Standing standing) { SyncedOffset last = syn
                 Verdict verdict = judge(item, standings, log);
                 Runnable settled = () -> {
                     toStore.put(item.key(), verdict.after());
-                    if (verdict.offset() >= item.source().offset() && (item.state().ranges().isEmpty() || item.state().endOffset() <= log.highWatermark())) {
+                    if (verdict.offset() >= item.source().offset()
+                            && (item.state().ranges().isEmpty() || item.state().endOffset() <= log.highWatermark())) {
                         exact(item);
                     } else if (only != null && stable) {
                         clamped.add(item);
@@ -681,8 +723,8 @@ private void noteAdvance(Item item, Standing standing) { SyncedOffset last = syn
                     }
                 };
                 Standing standing = standings.get(item.key().group());
-Optional<ShareState> state = shareState(item, standing, verdict, log);
-if (!verdict.commit() && state.isEmpty() && !restoresMetadata(item, standing)) {
+                Optional<ShareState> state = shareState(item, standing, verdict, log);
+                if (!verdict.commit() && state.isEmpty() && !restoresMetadata(item, standing)) {
                     settled.run();
                     continue;
                 }
@@ -694,7 +736,10 @@ if (!verdict.commit() && state.isEmpty() && !restoresMetadata(item, standing)) {
                 FencedOffset change = new FencedOffset(
                         status.id(),
                         status.action(),
-                        standing.offset(item.at()), state.map(ShareState::startOffset).orElse(verdict.offset()), state.map(ShareState::toOffset).orElse(item.source()), false);
+                        standing.offset(item.at()),
+                        state.map(ShareState::startOffset).orElse(verdict.offset()),
+                        state.map(ShareState::toOffset).orElse(item.source()),
+                        false);
                 commits.add(group, change, applied -> {
                     if (applied) {
                         offsetCount++;
@@ -715,19 +760,24 @@ if (!verdict.commit() && state.isEmpty() && !restoresMetadata(item, standing)) {
         }
 
         /** What a share group must have instead of its present state. It keeps what it has acknowledged here, unless it was reset on the source. */
-private Optional<ShareState> shareState(Item item, Standing standing, Verdict verdict, Position log) {
- Committed own = standing.offsets().get(item.at());
- if (!item.isShare() || own == null || verdict.back() || verdict.offset() != item.source().offset()
-   || standing.subscribed().contains(item.at().topic()) || mirror.isRestoring(item.at().topic())) {
-  return Optional.empty();
- }
- ShareState present = ShareState.parse(own.offset(), own.metadata());
- ShareState read = item.state().below(log.highWatermark());
- return Optional.of(present.isLocalProgress() ? present.plus(read) : read)
-   .filter(next -> next.startOffset() != present.startOffset() || !next.ranges().equals(present.ranges()));
-}
+        private Optional<ShareState> shareState(Item item, Standing standing, Verdict verdict, Position log) {
+            Committed own = standing.offsets().get(item.at());
+            if (!item.isShare()
+                    || own == null
+                    || verdict.back()
+                    || verdict.offset() != item.source().offset()
+                    || standing.subscribed().contains(item.at().topic())
+                    || mirror.isRestoring(item.at().topic())) {
+                return Optional.empty();
+            }
+            ShareState present = ShareState.parse(own.offset(), own.metadata());
+            ShareState read = item.state().below(log.highWatermark());
+            return Optional.of(present.isLocalProgress() ? present.plus(read) : read)
+                    .filter(next -> next.startOffset() != present.startOffset()
+                            || !next.ranges().equals(present.ranges()));
+        }
 
-/** Kafka Streams keeps its stream time in the metadata of an offset. */
+        /** Kafka Streams keeps its stream time in the metadata of an offset. */
         private boolean restoresMetadata(Item item, Standing standing) {
             return mirror.isRestoring(item.at().topic())
                     && !standing.subscribed().contains(item.at().topic())
@@ -761,8 +811,10 @@ private Optional<ShareState> shareState(Item item, Standing standing, Verdict ve
                 ended.accept(this);
                 return;
             }
-            if (complete || source.shares().isEnabled()) { unsupported.clear(); }
-unsupported.putAll(listed);
+            if (complete || source.shares().isEnabled()) {
+                unsupported.clear();
+            }
+            unsupported.putAll(listed);
             List<Uuid> inSync = topics.keySet().stream()
                     .filter(topic -> !problems.hasAny(topic))
                     .map(topics::get)

@@ -1,10 +1,10 @@
 package io.kagami.mirror.sync;
-import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalGroups.At;
@@ -152,9 +152,13 @@ final class OffsetClamp {
         boolean follows = !standing.subscribed().contains(part.id().topic()) && !part.neverAligned() && selected;
         long offset = GroupRules.atStop(last, current.offset(), follows, part.mirroredEnd(), log);
         ShareState share = ShareState.parse(current.offset(), current.metadata());
-There back = covered.target(part.id().topic(), key)
- .map(target -> ShareState.isIn(current.metadata()) ? ShareState.parse(target.offset(), target.metadata()).toOffset() : target)
- .filter(target -> follows && !share.isLocalProgress() && (log.clamp(target.offset()) < offset || hasLaterRanges(share, target))
+        There back = covered.target(part.id().topic(), key)
+                .map(target -> ShareState.isIn(current.metadata())
+                        ? ShareState.parse(target.offset(), target.metadata()).toOffset()
+                        : target)
+                .filter(target -> follows
+                        && !share.isLocalProgress()
+                        && (log.clamp(target.offset()) < offset || hasLaterRanges(share, target))
                         && !GroupRules.hasMoved(last, current.offset(), false, log.startOffset()))
                 .orElse(null);
         // If a client commits in the meantime, its offset stays.
@@ -174,11 +178,13 @@ There back = covered.target(part.id().topic(), key)
     }
 
     /** Whether a share group has acknowledged more above the same start offset since the covered round. */
-private static boolean hasLaterRanges(ShareState share, There covered) {
- return !share.ranges().isEmpty() && covered.offset() == share.startOffset() && !covered.metadata().equals(share.metadata());
-}
+    private static boolean hasLaterRanges(ShareState share, There covered) {
+        return !share.ranges().isEmpty()
+                && covered.offset() == share.startOffset()
+                && !covered.metadata().equals(share.metadata());
+    }
 
-List<Notice> differences(String topic) {
+    List<Notice> differences(String topic) {
         return failures.containsKey(topic)
                 ? List.of(StatusCode.OFFSETS_NOT_CLAMPED.of(failures.get(topic)))
                 : List.of();

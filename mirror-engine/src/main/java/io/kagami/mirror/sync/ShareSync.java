@@ -1,30 +1,30 @@
 package io.kagami.mirror.sync;
-import java.util.Collection;
-import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
-import io.kagami.mirror.source.EndOffsets;
-import org.apache.kafka.common.protocol.Errors;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.source.EndOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceGroups.Offsets;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.source.SourceShares.Row;
+import io.kagami.protocol.status.Notice;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import io.kagami.mirror.MirrorContext;
-import io.kagami.protocol.status.Notice;
 import java.util.Set;
-import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.source.SourceKey;
-import io.kagami.mirror.loop.Stages;
-import java.util.stream.Stream;
-import io.kagami.mirror.ports.SyncedOffsets;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
 
-import io.kagami.mirror.source.SourceShares.Row;
-import io.kagami.mirror.source.SourceGroups.Offsets;
-import io.kagami.mirror.core.group.GroupRules.There;
-import io.kagami.mirror.ports.LocalGroups.At;
 /**
  * Completes what a sync has read of share groups, and counts the records that they would get again. Kafka stores a start offset before it advances
  * it, so that offset alone is behind even for a group that has processed everything. Used on the mirror's loop only.
@@ -58,8 +58,15 @@ final class ShareSync {
      *
      * @param draining whether a group that has processed everything may take the end offset
      */
-    void complete(Map<String, Offsets> groups, Map<String, Uuid> topicIds, boolean draining, Consumer<Throwable> failed, Runnable done) {
-        List<String> shares = groups.keySet().stream().filter(group -> !groups.get(group).shares().isEmpty()).toList();
+    void complete(
+            Map<String, Offsets> groups,
+            Map<String, Uuid> topicIds,
+            boolean draining,
+            Consumer<Throwable> failed,
+            Runnable done) {
+        List<String> shares = groups.keySet().stream()
+                .filter(group -> !groups.get(group).shares().isEmpty())
+                .toList();
         if (shares.isEmpty()) {
             done.run();
             return;
@@ -72,45 +79,68 @@ final class ShareSync {
             synced.put(repeats, failed, done);
         };
         mirror.onLoop(
-            ends(shares.stream().flatMap(group -> groups.get(group).shares().entrySet().stream()).filter(row -> !row.getValue().whole()).map(Map.Entry::getKey))
-                .thenCompose(ends -> flow.each(shares, GROUPS_AT_ONCE, group -> prove(group, groups.get(group), ends, topicIds, draining)
-                    .thenRun(() -> settle(group, groups.get(group), ends, topicIds, repeats)))),
-            all -> store.run(),
-            failure -> {
-                failed.accept(failure);
-                groups.keySet().removeAll(new HashSet<>(shares));
-                done.run();
-            });
+                ends(shares.stream()
+                                .flatMap(group -> groups.get(group).shares().entrySet().stream())
+                                .filter(row -> !row.getValue().whole())
+                                .map(Map.Entry::getKey))
+                        .thenCompose(ends -> flow.each(shares, GROUPS_AT_ONCE, group -> prove(
+                                        group, groups.get(group), ends, topicIds, draining)
+                                .thenRun(() -> settle(group, groups.get(group), ends, topicIds, repeats)))),
+                all -> store.run(),
+                failure -> {
+                    failed.accept(failure);
+                    groups.keySet().removeAll(new HashSet<>(shares));
+                    done.run();
+                });
     }
 
     /** Lacks the partitions whose end offset is not known. */
     private CompletableFuture<Map<At, Long>> ends(Stream<At> partitions) {
-        List<SourceKey> keys = partitions.distinct()
-            .flatMap(at -> mirror.cluster().topic(at.topic()).map(topic -> SourceKey.of(topic, at.partition())).stream()).toList();
+        List<SourceKey> keys = partitions
+                .distinct()
+                .flatMap(at ->
+                        mirror.cluster().topic(at.topic()).map(topic -> SourceKey.of(topic, at.partition())).stream())
+                .toList();
         return Stages.of(result -> EndOffsets.read(source, keys, read -> {
             Map<At, Long> ends = new HashMap<>();
-            read.forEach((key, end) -> ends.compute(new At(key.topic(), key.partition()), (at, none) -> end.offset() < 0 ? null : end.offset()));
+            read.forEach((key, end) -> ends.compute(
+                    new At(key.topic(), key.partition()), (at, none) -> end.offset() < 0 ? null : end.offset()));
             result.complete(ends);
         }));
     }
 
     /** A lag of 0 that is read after an end offset covers all records below it. While members acknowledge, Kafka's lag can be too low. */
-    private CompletableFuture<Void> prove(String group, Offsets offsets, Map<At, Long> ends, Map<String, Uuid> topicIds, boolean draining) {
-        if (!draining || offsets.shares().entrySet().stream().noneMatch(row -> mayBeFinished(row.getValue(), ends.get(row.getKey())))) {
+    private CompletableFuture<Void> prove(
+            String group, Offsets offsets, Map<At, Long> ends, Map<String, Uuid> topicIds, boolean draining) {
+        if (!draining
+                || offsets.shares().entrySet().stream()
+                        .noneMatch(row -> mayBeFinished(row.getValue(), ends.get(row.getKey())))) {
             return CompletableFuture.completedFuture(null);
         }
-        return source.shares().readIfEmpty(group).thenAccept(again -> offsets.shares().forEach((at, row) -> {
-            if (mayBeFinished(row, ends.get(at)) && row.equals(again.get(at))) {
-                finished.put(new SyncedOffsets.Key(group, topicIds.get(at.topic()), at.partition()), new Finished(row.state().startOffset(), ends.get(at)));
-            }
-        }));
+        return source.shares().readIfEmpty(group).thenAccept(again -> offsets.shares()
+                .forEach((at, row) -> {
+                    if (mayBeFinished(row, ends.get(at)) && row.equals(again.get(at))) {
+                        finished.put(
+                                new SyncedOffsets.Key(group, topicIds.get(at.topic()), at.partition()),
+                                new Finished(row.state().startOffset(), ends.get(at)));
+                    }
+                }));
     }
 
     private static boolean mayBeFinished(Row row, Long end) {
-        return row.state() != null && !row.whole() && row.lag() == 0 && end != null && end > row.state().startOffset();
+        return row.state() != null
+                && !row.whole()
+                && row.lag() == 0
+                && end != null
+                && end > row.state().startOffset();
     }
 
-    private void settle(String group, Offsets offsets, Map<At, Long> ends, Map<String, Uuid> topicIds, Map<SyncedOffsets.Key, Long> repeats) {
+    private void settle(
+            String group,
+            Offsets offsets,
+            Map<At, Long> ends,
+            Map<String, Uuid> topicIds,
+            Map<SyncedOffsets.Key, Long> repeats) {
         Set<SyncedOffsets.Key> unknown = new HashSet<>();
         offsets.shares().forEach((at, row) -> {
             SyncedOffsets.Key key = new SyncedOffsets.Key(group, topicIds.get(at.topic()), at.partition());
@@ -160,12 +190,13 @@ final class ShareSync {
     List<Notice> notices(Collection<String> topics) {
         Map<String, Long> byGroup = new TreeMap<>();
         for (String name : topics) {
-            mirror.cluster().topic(name).ifPresent(topic -> synced.groupsOf(List.of(name)).forEach(group -> {
-                long count = repeats(mirror, SyncedOffsets.Key.ofShareRepeats(group, topic.topicId()));
-                if (count > 0 && mirror.config().syncs().groups().matches(group)) {
-                    byGroup.merge(group, count, Long::sum);
-                }
-            }));
+            mirror.cluster().topic(name).ifPresent(topic -> synced.groupsOf(List.of(name))
+                    .forEach(group -> {
+                        long count = repeats(mirror, SyncedOffsets.Key.ofShareRepeats(group, topic.topicId()));
+                        if (count > 0 && mirror.config().syncs().groups().matches(group)) {
+                            byGroup.merge(group, count, Long::sum);
+                        }
+                    }));
         }
         return source.shares().notices(byGroup);
     }

@@ -324,8 +324,8 @@ public final class Syncs {
                 FindingKind.GROUP_OFFSETS,
                 comparison.differences(topics, row -> row.isExpected()));
         add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.unsynced());
-add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.repeats(topics));
-add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.deadLetterQueues(topics));
+        add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.repeats(topics));
+        add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.deadLetterQueues(topics));
         add(findings, Severity.ERROR, FindingKind.GROUP_OFFSETS, groupSync.refused(topics));
         AccessReport access = acls.verify(topics);
         add(findings, Severity.ERROR, FindingKind.ACLS, access.differences());
@@ -376,7 +376,7 @@ add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.deadLetterQueue
         differences.addAll(groupConfigs.differences(List.of(topic)));
         differences.addAll(groupConfigs.failures(List.of(topic)));
         differences.addAll(groupConfigs.deadLetterQueues(List.of(topic)));
-differences.addAll(clamp.differences(topic));
+        differences.addAll(clamp.differences(topic));
         differences.addAll(groupsAtStop.differences(topic));
         differences.addAll(acls.differences());
         return differences;
@@ -399,8 +399,8 @@ differences.addAll(clamp.differences(topic));
             // While a topic is mirrored, a clamped offset is ordinary lag.
             differences.addAll(comparison.differences(topics, row -> row.difference() != GroupDifference.CLAMPED));
             differences.addAll(groupSync.unsynced());
-differences.addAll(groupSync.repeats(topics));
-differences.addAll(groupConfigs.deadLetterQueues(topics));
+            differences.addAll(groupSync.repeats(topics));
+            differences.addAll(groupConfigs.deadLetterQueues(topics));
             differences.addAll(groupConfigs.differences(topics));
             differences.addAll(groupConfigs.failures(topics));
             differences.addAll(groupSync.refused(topics));

@@ -18,7 +18,8 @@ class TargetGroupsTest {
     }
 
     private static boolean hasMembers(int members) {
-        return TargetGroups.hasMembers(Result.of(new GroupDescription("", members, Subscriptions.OPAQUE, Set.of(), false)));
+        return TargetGroups.hasMembers(
+                Result.of(new GroupDescription("", members, Subscriptions.OPAQUE, Set.of(), false)));
     }
 
     @Test

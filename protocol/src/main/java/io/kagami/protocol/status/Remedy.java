@@ -98,10 +98,12 @@ public enum Remedy {
             "Restore it on the source after a drill, or start it by name on the destination if its applications have moved"),
     CHECK_UPSTREAM("Run `kagami mirrors check ...` on each upstream mirror, and drain a chain from its origin onwards"),
     FINISH_GROUP_UPGRADE("Upgrade the remaining nodes before these applications move"),
-COPY_ACKNOWLEDGEMENTS("To avoid the repeats, set groups.share.acknowledgements=true and grant the mirror's principal CLUSTER_ACTION on the other cluster"),
-WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
-FREE_GROUP_IDS("Delete those groups on the target or enable share groups there, or add the groups to groups.exclude"),
-RAISE_REPLICATION("Raise {config} on every node"),
+    COPY_ACKNOWLEDGEMENTS(
+            "To avoid the repeats, set groups.share.acknowledgements=true and grant the mirror's principal CLUSTER_ACTION on the other cluster"),
+    WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
+    FREE_GROUP_IDS(
+            "Delete those groups on the target or enable share groups there, or add the groups to groups.exclude"),
+    RAISE_REPLICATION("Raise {config} on every node"),
     RESTORE_REPLICAS("{steps}"),
     FREE_DISKS("Free the full disks"),
     ADD_REPLICAS("Add replicas with kafka-reassign-partitions.sh, and raise default.replication.factor for new topics"),

@@ -258,12 +258,20 @@ public enum StatusCode {
     GROUP_CONFIGS_DENIED(
             "the configs of these groups cannot be read on the source and are not synced: {groups}",
             Remedy.ALLOW_GROUP_CONFIGS),
-    SHARE_GROUPS("share groups are neither synced nor served until all nodes are upgraded: {groups}", Remedy.FINISH_GROUP_UPGRADE),
-STREAMS_GROUPS("streams groups are not served until all nodes are upgraded: {groups}", Remedy.FINISH_GROUP_UPGRADE),
-SHARE_REPEATS("only the start offsets of these share groups move, so they get up to {records} records that they have passed already: {groups}", Remedy.COPY_ACKNOWLEDGEMENTS),
-SHARE_STATE_DENIED("the acknowledgements of share groups are not copied, because the mirror's principal lacks CLUSTER_ACTION on the other cluster", Remedy.COPY_ACKNOWLEDGEMENTS),
-DEAD_LETTER_QUEUES("these share groups have a dead-letter queue, to which the destination does not write: {groups}", Remedy.WRITE_DEAD_LETTERS),
-OFFSETS_UNKNOWN("the destination's committed offsets are not known: {reason}"),
+    SHARE_GROUPS(
+            "share groups are neither synced nor served until all nodes are upgraded: {groups}",
+            Remedy.FINISH_GROUP_UPGRADE),
+    STREAMS_GROUPS("streams groups are not served until all nodes are upgraded: {groups}", Remedy.FINISH_GROUP_UPGRADE),
+    SHARE_REPEATS(
+            "only the start offsets of these share groups move, so they get up to {records} records that they have passed already: {groups}",
+            Remedy.COPY_ACKNOWLEDGEMENTS),
+    SHARE_STATE_DENIED(
+            "the acknowledgements of share groups are not copied, because the mirror's principal lacks CLUSTER_ACTION on the other cluster",
+            Remedy.COPY_ACKNOWLEDGEMENTS),
+    DEAD_LETTER_QUEUES(
+            "these share groups have a dead-letter queue, to which the destination does not write: {groups}",
+            Remedy.WRITE_DEAD_LETTERS),
+    OFFSETS_UNKNOWN("the destination's committed offsets are not known: {reason}"),
     OFFSETS_OUTDATED("group offsets may be out of date: their last sync failed"),
     OFFSETS_NOT_SYNCED(
             "group offsets may be out of date: they were not synced by the current coordinator since the topic was started"),
@@ -651,8 +659,10 @@ OFFSETS_UNKNOWN("the destination's committed offsets are not known: {reason}"),
     HANDOVER_ACTIVE_GROUPS("the groups {groups} still have members on this cluster", Remedy.STOP_CONSUMERS),
     HANDOVER_TARGET_GROUPS(
             "the groups {groups} have members on the target, so it would refuse their offsets", Remedy.STOP_CONSUMERS),
-    HANDOVER_GROUP_TYPES("the target has groups of another type under the IDs {groups}, or does not support their type", Remedy.FREE_GROUP_IDS),
-HANDOVER_REWINDS("the groups {groups} are further on the target, and get this cluster's lower offsets"),
+    HANDOVER_GROUP_TYPES(
+            "the target has groups of another type under the IDs {groups}, or does not support their type",
+            Remedy.FREE_GROUP_IDS),
+    HANDOVER_REWINDS("the groups {groups} are further on the target, and get this cluster's lower offsets"),
     HANDOVER_COMMIT_FAILED("the offsets of group {group} cannot be committed on the target: {reason}"),
     HANDOVER_KEEPS_OFFSETS("the groups {groups} have stayed on the target, and keep their offsets there"),
     HANDOVER_OFFSETS_CHANGED(

@@ -148,11 +148,12 @@ final class ShareFetchHandler {
 
     private static String messageOf(Errors error) {
         return switch (error) {
- case NONE -> null;
- case INVALID_REQUEST -> "The acknowledgements are malformed, out of order, or beyond the delivered records.";
- case INVALID_RECORD_STATE -> "The member does not hold the lock of every record, or may not renew it.";
- default -> error.message();
-};
+            case NONE -> null;
+            case INVALID_REQUEST ->
+                "The acknowledgements are malformed, out of order, or beyond the delivered records.";
+            case INVALID_RECORD_STATE -> "The member does not hold the lock of every record, or may not renew it.";
+            default -> error.message();
+        };
     }
 
     CompletionStage<ApiMessage> acknowledge(Request request, Session connection) {

@@ -1,5 +1,4 @@
 package io.kagami.broker.api.share;
-import org.apache.kafka.common.requests.ShareRequestMetadata;
 
 import io.kagami.broker.api.fetch.FetchReader;
 import io.kagami.broker.core.share.Acquisition;
@@ -28,6 +27,7 @@ import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.requests.ShareRequestMetadata;
 
 /** One ShareFetch from its first look at the partitions until it has records, an error or no time left. Runs on the connection's thread. */
 final class WaitingShareFetch {
@@ -95,8 +95,10 @@ final class WaitingShareFetch {
             readers.forEach((key, reader) -> read(key, reader, () -> acquire(key, reader)));
         }
         if (leftMs <= 0 || !found.isEmpty() || readers.isEmpty() || request.maxRecords() <= 0) {
-if (found.isEmpty() && request.shareSessionEpoch() == ShareRequestMetadata.INITIAL_EPOCH) { readers.keySet().forEach(key -> found.put(key, empty(key))); }
-result.complete(found);
+            if (found.isEmpty() && request.shareSessionEpoch() == ShareRequestMetadata.INITIAL_EPOCH) {
+                readers.keySet().forEach(key -> found.put(key, empty(key)));
+            }
+            result.complete(found);
         } else {
             await(readers.values(), Math.min(leftMs, LOOK_MS));
         }

@@ -28,10 +28,11 @@ import org.apache.kafka.common.internals.Topic;
  * @param notes sentences that the operator should read
  */
 public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterRecord> records, List<String> notes) {
-    static final String SHARE_GROUPS_NOTE = "The offsets of share groups are not adopted, so by default they would skip all pending records."
- + " Note them on Kafka with kafka-share-groups.sh --describe, and set them here with --reset-offsets before the consumers start.";
+    static final String SHARE_GROUPS_NOTE =
+            "The offsets of share groups are not adopted, so by default they would skip all pending records."
+                    + " Note them on Kafka with kafka-share-groups.sh --describe, and set them here with --reset-offsets before the consumers start.";
 
-/** What becomes of a topic or a directory. */
+    /** What becomes of a topic or a directory. */
     public enum Verdict {
         ADOPT,
         /** The same topic is here already. */
@@ -132,8 +133,10 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
                     rows.add(new Row(fileName(log.path()), 1, log.bytes(), Verdict.LEAVE, whyLeft(log)));
                 }
             }
-            if (catalog.topics().containsKey(Topic.SHARE_GROUP_STATE_TOPIC_NAME)) { notes.add(SHARE_GROUPS_NOTE); }
-// The offsets topic comes last, so that no adopted topic looks newer than its committed offsets.
+            if (catalog.topics().containsKey(Topic.SHARE_GROUP_STATE_TOPIC_NAME)) {
+                notes.add(SHARE_GROUPS_NOTE);
+            }
+            // The offsets topic comes last, so that no adopted topic looks newer than its committed offsets.
             records.sort(Comparator.comparing(record ->
                     record instanceof TopicCreated topic && topic.name().equals(Topic.GROUP_METADATA_TOPIC_NAME)));
             if (!moves.isEmpty() && nextProducerId > state.nextProducerId()) {

@@ -7,6 +7,7 @@ import io.kagami.broker.core.group.Outcome.Reply;
 import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
 import io.kagami.broker.core.shard.ShardSize;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
@@ -279,8 +280,22 @@ public final class GroupShard implements Shard<Outcome> {
         } else {
             replay((Metadata) record);
         }
+        supersede(record);
         groupBytes += bytesOf(record.groupId()) - before;
         offsetBytes += offsetBytesOf(record.groupId());
+    }
+
+    /**
+     * A group has one type, and the newest record says which. An earlier release passed over the share and streams groups of an adopted log, and let
+     * other groups take their IDs.
+     */
+    private void supersede(GroupRecord record) {
+        if (record instanceof ConsumerGroupRecord
+                && consumers.get(record.groupId()) != null
+                && (streams.get(record.groupId()) != null || shares.get(record.groupId()) != null)) {
+            streams.forget(record.groupId());
+            shares.forget(record.groupId());
+        }
     }
 
     private void forgetUnusedHolder(String groupId) {
@@ -291,6 +306,13 @@ public final class GroupShard implements Shard<Outcome> {
     }
 
     private void replay(Offset record) {
+        ShareGroup share = shares.get(record.groupId());
+        if (share != null
+                && record.value() != null
+                && !ShareState.isIn(record.value().metadata())) {
+            groupBytes -= share.bytes();
+            shares.forget(record.groupId());
+        }
         ClassicGroup group = record.value() == null ? groups.get(record.groupId()) : kept(record.groupId());
         if (group != null) {
             long before = group.offsets().bytes();
@@ -316,8 +338,9 @@ public final class GroupShard implements Shard<Outcome> {
     private void replay(Metadata record) {
         ClassicGroup group = groups.computeIfAbsent(record.groupId(), ClassicGroup::new);
         if (record.value() != null) {
-            // a group has one protocol at a time, the newer record says which
-            owner(record.groupId()).forget(record.groupId());
+            consumers.forget(record.groupId());
+            streams.forget(record.groupId());
+            shares.forget(record.groupId());
         }
         for (String memberId : group.adopt(record.value(), live)) {
             deadlines.cancel(Rebalance.session(group, memberId));

@@ -102,6 +102,9 @@ final class OffsetRules {
                 error = refusal.error() == Errors.COORDINATOR_NOT_AVAILABLE ? Errors.POLICY_VIOLATION : refusal.error();
             }
         }
+        if (error == Errors.NONE && !ofShareGroup && shares.get(request.groupId()) != null) {
+            error = Errors.GROUP_ID_NOT_FOUND;
+        }
         return store(token, request, error, null, true, out);
     }
 

@@ -59,10 +59,14 @@ final class ShareGroupRecords {
         }
         return Optional.of(
                 type == EPOCH
-                        ? new ShareGroupRecord.Epoch(
-                                key.string(false), value == null ? null : new GroupEpoch(value.int32(), value.int64()))
+                        ? new ShareGroupRecord.Epoch(key.string(false), value == null ? null : epoch(value))
                         : new ShareGroupRecord.Member(
                                 key.string(false), key.string(false), value == null ? null : subscription(value)));
+    }
+
+    /** Kafka 4.0 has no hash. */
+    private static GroupEpoch epoch(ByteReader in) {
+        return new GroupEpoch(in.int32(), in.left() < Long.BYTES ? 0 : in.int64());
     }
 
     private static Subscription subscription(ByteReader in) {

@@ -58,6 +58,10 @@ final class ShareGroups {
         return groups.get(groupId);
     }
 
+    void forget(String groupId) {
+        groups.remove(groupId);
+    }
+
     Set<String> ids() {
         return groups.keySet();
     }

@@ -200,7 +200,8 @@ public final class ShareWindow {
     }
 
     private List<Span> overlapping(long first, long last) {
-        return spans.isEmpty() || last < start || first >= end ? List.of()
+        return spans.isEmpty() || last < start || first >= end
+                ? List.of()
                 : List.copyOf(spans.subMap(spans.floorKey(Math.max(first, start)), true, last, true)
                         .values());
     }

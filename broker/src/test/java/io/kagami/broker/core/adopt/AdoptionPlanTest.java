@@ -256,10 +256,10 @@ class AdoptionPlanTest {
         }
     }
 
-@Test
-void theLossOfShareGroupOffsetsIsSaid() {
- assertThat(plan(Map.of()).notes()).isEmpty();
- topic("__share_group_state", ID, Map.of(), of(0, 1, 1));
- assertThat(plan(Map.of()).notes()).containsExactly(AdoptionPlan.SHARE_GROUPS_NOTE);
-}
+    @Test
+    void theLossOfShareGroupOffsetsIsSaid() {
+        assertThat(plan(Map.of()).notes()).isEmpty();
+        topic("__share_group_state", ID, Map.of(), of(0, 1, 1));
+        assertThat(plan(Map.of()).notes()).containsExactly(AdoptionPlan.SHARE_GROUPS_NOTE);
+    }
 }

@@ -1,18 +1,21 @@
 package io.kagami.broker.core.share;
-import java.util.ArrayList;
-import org.apache.kafka.common.protocol.Errors;
-import io.kagami.broker.core.group.GroupSettings;
-import java.util.List;
-import java.util.stream.LongStream;
-import java.util.Map;
-import io.kagami.mirror.core.group.ShareState;
-import org.junit.jupiter.api.Test;
+
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.core.group.GroupSettings;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.ShareState.Delivery;
 import io.kagami.mirror.core.group.ShareState.Range;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+
 class ShareWindowTest {
-    private static final ShareRules RULES = ShareRules.of(GroupSettings.DEFAULT, Map.of("share.partition.max.record.locks", "100"));
+    private static final ShareRules RULES =
+            ShareRules.of(GroupSettings.DEFAULT, Map.of("share.partition.max.record.locks", "100"));
 
     private final ShareWindow window = new ShareWindow(ShareState.at(0));
 
@@ -20,7 +23,9 @@ class ShareWindowTest {
     private List<String> acquire(String member, long first, long last, int recordsMax, boolean strict) {
         Acquisition into = new Acquisition(member, RULES.lockMs(), recordsMax, strict);
         window.acquire(first, last, into, RULES);
-        return into.ranges().stream().map(range -> range.firstOffset() + "-" + range.lastOffset() + "x" + range.deliveryCount()).toList();
+        return into.ranges().stream()
+                .map(range -> range.firstOffset() + "-" + range.lastOffset() + "x" + range.deliveryCount())
+                .toList();
     }
 
     private List<String> acquire(String member, long first, long last) {
@@ -39,7 +44,14 @@ class ShareWindowTest {
         acknowledge("a", 41, 41, Acknowledgement.Type.REJECT);
         acknowledge("a", 42, 99, Acknowledgement.Type.ACCEPT);
 
-        assertThat(window.state(3)).isEqualTo(new ShareState(40, List.of(new Range(40, 40, Delivery.AVAILABLE, 1), new Range(41, 41, Delivery.ARCHIVED, 1), new Range(42, 99, Delivery.ACKNOWLEDGED, 1)), 3));
+        assertThat(window.state(3))
+                .isEqualTo(new ShareState(
+                        40,
+                        List.of(
+                                new Range(40, 40, Delivery.AVAILABLE, 1),
+                                new Range(41, 41, Delivery.ARCHIVED, 1),
+                                new Range(42, 99, Delivery.ACKNOWLEDGED, 1)),
+                        3));
         assertThat(acquire("b", 0, 99)).containsExactly("40-40x2");
         assertThat(acknowledge("b", 40, 40, Acknowledgement.Type.ACCEPT)).isEqualTo(Errors.NONE);
         assertThat(window.startOffset()).isEqualTo(100);
@@ -53,8 +65,16 @@ class ShareWindowTest {
         acquire("b", 0, 4);
         ShareState before = window.state(0);
 
-        assertThat(window.acknowledge("a", List.of(new Acknowledgement(0, 1, Acknowledgement.Type.ACCEPT), new Acknowledgement(2, 3, Acknowledgement.Type.ACCEPT)), RULES, 0)).isEqualTo(Errors.INVALID_RECORD_STATE);
-        assertThat(acknowledge("b", 3, Long.MAX_VALUE, Acknowledgement.Type.ACCEPT)).isEqualTo(Errors.INVALID_REQUEST);
+        assertThat(window.acknowledge(
+                        "a",
+                        List.of(
+                                new Acknowledgement(0, 1, Acknowledgement.Type.ACCEPT),
+                                new Acknowledgement(2, 3, Acknowledgement.Type.ACCEPT)),
+                        RULES,
+                        0))
+                .isEqualTo(Errors.INVALID_RECORD_STATE);
+        assertThat(acknowledge("b", 3, Long.MAX_VALUE, Acknowledgement.Type.ACCEPT))
+                .isEqualTo(Errors.INVALID_REQUEST);
         assertThat(window.state(0)).isEqualTo(before);
     }
 
@@ -71,7 +91,8 @@ class ShareWindowTest {
     @Test
     void aHugeBatchIsLockedOnlyAsFarAsItsStateCanBeStored() {
         assertThat(acquire("a", 0, 99_999)).containsExactly("0-" + (ShareState.SPAN_MAX - 1) + "x1");
-        LongStream.range(0, ShareState.SPAN_MAX / 2).forEach(i -> acknowledge("a", 2 * i + 1, 2 * i + 1, Acknowledgement.Type.ACCEPT));
+        LongStream.range(0, ShareState.SPAN_MAX / 2)
+                .forEach(i -> acknowledge("a", 2 * i + 1, 2 * i + 1, Acknowledgement.Type.ACCEPT));
 
         String metadata = window.state(0).metadata();
         assertThat(metadata.length()).isLessThan(Short.MAX_VALUE);
@@ -96,7 +117,9 @@ class ShareWindowTest {
             window.release("a", RULES);
         }
 
-        assertThat(deliveries).containsExactly(List.of("0-7x1"), List.of("0-7x2"), List.of("0-7x3"), List.of("0-3x4"), List.of("0-0x5"));
+        assertThat(deliveries)
+                .containsExactly(
+                        List.of("0-7x1"), List.of("0-7x2"), List.of("0-7x3"), List.of("0-3x4"), List.of("0-0x5"));
         assertThat(window.startOffset()).isEqualTo(1);
     }
 

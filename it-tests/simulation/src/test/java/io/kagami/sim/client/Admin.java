@@ -1,11 +1,11 @@
 package io.kagami.sim.client;
-import org.apache.kafka.common.message.AlterClientQuotasRequestData;
-import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 
 import java.util.List;
 import java.util.Map;
 import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.AlterClientQuotasRequestData;
+import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
@@ -42,14 +42,24 @@ public final class Admin {
     }
 
     /** For all client IDs. */
-public void setDefaultQuota(String key, double value) {
- var entry = new AlterClientQuotasRequestData.EntryData()
-   .setEntity(List.of(new AlterClientQuotasRequestData.EntityData().setEntityType("client-id").setEntityName(null)))
-   .setOps(List.of(new AlterClientQuotasRequestData.OpData().setKey(key).setValue(value)));
- RequestFailed.check(client.sendToAny(new AlterClientQuotasRequestData().setEntries(List.of(entry)), AlterClientQuotasResponseData.class).entries().get(0).errorCode(), key);
-}
+    public void setDefaultQuota(String key, double value) {
+        var entry = new AlterClientQuotasRequestData.EntryData()
+                .setEntity(List.of(new AlterClientQuotasRequestData.EntityData()
+                        .setEntityType("client-id")
+                        .setEntityName(null)))
+                .setOps(List.of(
+                        new AlterClientQuotasRequestData.OpData().setKey(key).setValue(value)));
+        RequestFailed.check(
+                client.sendToAny(
+                                new AlterClientQuotasRequestData().setEntries(List.of(entry)),
+                                AlterClientQuotasResponseData.class)
+                        .entries()
+                        .get(0)
+                        .errorCode(),
+                key);
+    }
 
-public void deleteTopic(String name) {
+    public void deleteTopic(String name) {
         DeleteTopicsRequestData request = new DeleteTopicsRequestData()
                 .setTimeoutMs(TIMEOUT_MS)
                 .setTopics(List.of(new DeleteTopicsRequestData.DeleteTopicState().setName(name)));

@@ -93,9 +93,15 @@ public final class Client {
     }
 
     /** As a consumer, it rejects invalid batches. Only a node with fresh damage may send them. */
-    Records.Fetched verified(Records.Fetched fetched) { verify(fetched.leader(), fetched.batches()); return fetched; }
+    Records.Fetched verified(Records.Fetched fetched) {
+        verify(fetched.leader(), fetched.batches());
+        return fetched;
+    }
 
-void verify(int node, List<? extends RecordBatch> batches) { try { batches.forEach(RecordBatch::ensureValid); } catch (CorruptRecordException e) {
+    void verify(int node, List<? extends RecordBatch> batches) {
+        try {
+            batches.forEach(RecordBatch::ensureValid);
+        } catch (CorruptRecordException e) {
             Violation.require(
                     world.node(node).hasFreshDamage(),
                     Invariant.CONSISTENCY,

@@ -1,30 +1,30 @@
 package io.kagami.sim.client;
+
+import io.kagami.protocol.client.admin.ShareGroupCalls;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.stream.LongStream;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
 import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
-import org.apache.kafka.common.protocol.Errors;
-import java.util.HashMap;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
-import java.util.List;
-import java.util.stream.LongStream;
-import java.util.Map;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData;
-import io.kagami.protocol.client.admin.ShareGroupCalls;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
-import java.util.SortedMap;
-import org.apache.kafka.common.TopicPartition;
-
-import org.apache.kafka.common.message.ShareFetchResponseData.AcquiredRecords;
-import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
-import org.apache.kafka.clients.consumer.AcknowledgeType;
+
 /** One member of a share group, with one share session at a time. Failures are {@link RequestFailed}. */
 public final class ShareMember {
     private static final byte RECORD_LIMIT = 1;
@@ -47,7 +47,10 @@ public final class ShareMember {
 
     /** Returns whether it has got partitions. */
     public boolean join(String topic) {
-        return !heartbeat(new ShareGroupHeartbeatRequestData().setSubscribedTopicNames(List.of(topic))).assignment().topicPartitions().isEmpty();
+        return !heartbeat(new ShareGroupHeartbeatRequestData().setSubscribedTopicNames(List.of(topic)))
+                .assignment()
+                .topicPartitions()
+                .isEmpty();
     }
 
     public void leave() {
@@ -55,7 +58,10 @@ public final class ShareMember {
     }
 
     private ShareGroupHeartbeatResponseData heartbeat(ShareGroupHeartbeatRequestData request) {
-        var response = client.send(client.coordinator((byte) 0, group), request.setGroupId(group).setMemberId(memberId), ShareGroupHeartbeatResponseData.class);
+        var response = client.send(
+                client.coordinator((byte) 0, group),
+                request.setGroupId(group).setMemberId(memberId),
+                ShareGroupHeartbeatResponseData.class);
         RequestFailed.check(response.errorCode(), group);
         return response;
     }
@@ -67,12 +73,21 @@ public final class ShareMember {
         sessionEpoch = 1;
         var topic = new ShareFetchRequestData.FetchTopic().setTopicId(client.topicId(from.topic()));
         topic.partitions().add(new ShareFetchRequestData.FetchPartition().setPartitionIndex(from.partition()));
-        var request = new ShareFetchRequestData().setGroupId(group).setMemberId(memberId).setMaxWaitMs(waitMs).setMinBytes(1)
-            .setMaxRecords(recordsMax).setBatchSize(recordsMax).setShareAcquireMode(strict ? RECORD_LIMIT : 0);
+        var request = new ShareFetchRequestData()
+                .setGroupId(group)
+                .setMemberId(memberId)
+                .setMaxWaitMs(waitMs)
+                .setMinBytes(1)
+                .setMaxRecords(recordsMax)
+                .setBatchSize(recordsMax)
+                .setShareAcquireMode(strict ? RECORD_LIMIT : 0);
         request.topics().add(topic);
         var response = client.send(leader, request, ShareFetchResponseData.class);
         RequestFailed.check(response.errorCode(), group);
-        return response.responses().stream().flatMap(each -> each.partitions().stream()).flatMap(data -> deliveries(data).stream()).toList();
+        return response.responses().stream()
+                .flatMap(each -> each.partitions().stream())
+                .flatMap(data -> deliveries(data).stream())
+                .toList();
     }
 
     private List<Delivery> deliveries(ShareFetchResponseData.PartitionData data) {
@@ -81,10 +96,13 @@ public final class ShareMember {
         List<RecordBatch> batches = new ArrayList<>();
         ((MemoryRecords) data.records()).batches().forEach(batches::add);
         client.verify(leader, batches);
-        batches.stream().filter(batch -> !batch.isControlBatch()).forEach(batch -> batch.forEach(record -> records.put(record.offset(), record)));
+        batches.stream()
+                .filter(batch -> !batch.isControlBatch())
+                .forEach(batch -> batch.forEach(record -> records.put(record.offset(), record)));
         return data.acquiredRecords().stream()
-            .flatMap(range -> LongStream.rangeClosed(range.firstOffset(), range.lastOffset()).mapToObj(offset -> new Delivery(offset, range.deliveryCount(), records.get(offset))))
-            .toList();
+                .flatMap(range -> LongStream.rangeClosed(range.firstOffset(), range.lastOffset())
+                        .mapToObj(offset -> new Delivery(offset, range.deliveryCount(), records.get(offset))))
+                .toList();
     }
 
     /**
@@ -94,31 +112,58 @@ public final class ShareMember {
      */
     public Errors acknowledge(SortedMap<Long, AcknowledgeType> results, boolean last) {
         var row = new ShareAcknowledgeRequestData.AcknowledgePartition().setPartitionIndex(partition.partition());
-        results.forEach((offset, type) -> row.acknowledgementBatches().add(new ShareAcknowledgeRequestData.AcknowledgementBatch().setFirstOffset(offset).setLastOffset(offset).setAcknowledgeTypes(List.of(type.id))));
+        results.forEach((offset, type) -> row.acknowledgementBatches()
+                .add(new ShareAcknowledgeRequestData.AcknowledgementBatch()
+                        .setFirstOffset(offset)
+                        .setLastOffset(offset)
+                        .setAcknowledgeTypes(List.of(type.id))));
         var topic = new ShareAcknowledgeRequestData.AcknowledgeTopic().setTopicId(client.topicId(partition.topic()));
         topic.partitions().add(row);
-        var request = new ShareAcknowledgeRequestData().setGroupId(group).setMemberId(memberId).setShareSessionEpoch(last ? -1 : sessionEpoch++).setIsRenewAck(results.containsValue(AcknowledgeType.RENEW));
+        var request = new ShareAcknowledgeRequestData()
+                .setGroupId(group)
+                .setMemberId(memberId)
+                .setShareSessionEpoch(last ? -1 : sessionEpoch++)
+                .setIsRenewAck(results.containsValue(AcknowledgeType.RENEW));
         request.topics().add(topic);
         var response = client.send(leader, request, ShareAcknowledgeResponseData.class);
         RequestFailed.check(response.errorCode(), group);
-        return Errors.forCode(response.responses().iterator().next().partitions().get(0).errorCode());
+        return Errors.forCode(
+                response.responses().iterator().next().partitions().get(0).errorCode());
     }
 
     /** The group's start offset and lag, each -1 if it is unknown. */
     public ShareGroupCalls.Start position(TopicPartition of) {
-        var request = new DescribeShareGroupOffsetsRequestData().setGroups(List.of(new DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup().setGroupId(group)
-            .setTopics(List.of(new DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestTopic().setTopicName(of.topic()).setPartitions(List.of(of.partition()))))));
-        var described = client.send(client.coordinator((byte) 0, group), request, DescribeShareGroupOffsetsResponseData.class).groups().get(0);
+        var request = new DescribeShareGroupOffsetsRequestData()
+                .setGroups(List.of(new DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup()
+                        .setGroupId(group)
+                        .setTopics(
+                                List.of(new DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestTopic()
+                                        .setTopicName(of.topic())
+                                        .setPartitions(List.of(of.partition()))))));
+        var described = client.send(
+                        client.coordinator((byte) 0, group), request, DescribeShareGroupOffsetsResponseData.class)
+                .groups()
+                .get(0);
         RequestFailed.check(described.errorCode(), group);
         var row = described.topics().get(0).partitions().get(0);
         return new ShareGroupCalls.Start(row.startOffset(), row.leaderEpoch(), row.lag());
     }
 
     public void configure(Map<String, String> configs) {
-        var resource = new IncrementalAlterConfigsRequestData.AlterConfigsResource().setResourceType(ConfigResource.Type.GROUP.id()).setResourceName(group);
-        configs.forEach((name, value) -> resource.configs().add(new IncrementalAlterConfigsRequestData.AlterableConfig().setName(name).setValue(value)));
+        var resource = new IncrementalAlterConfigsRequestData.AlterConfigsResource()
+                .setResourceType(ConfigResource.Type.GROUP.id())
+                .setResourceName(group);
+        configs.forEach((name, value) -> resource.configs()
+                .add(new IncrementalAlterConfigsRequestData.AlterableConfig()
+                        .setName(name)
+                        .setValue(value)));
         var request = new IncrementalAlterConfigsRequestData();
         request.resources().add(resource);
-        RequestFailed.check(client.sendToAny(request, IncrementalAlterConfigsResponseData.class).responses().get(0).errorCode(), group);
+        RequestFailed.check(
+                client.sendToAny(request, IncrementalAlterConfigsResponseData.class)
+                        .responses()
+                        .get(0)
+                        .errorCode(),
+                group);
     }
 }

@@ -44,7 +44,7 @@ final class LifecycleSwarm {
     private final Remedies remedies;
     private final ReadBack readBack;
     private final Group group;
-private final ShareQueue queue;
+    private final ShareQueue queue;
     private final KagamiProducer probe;
     private final boolean brief;
     private boolean faultsRun;
@@ -64,7 +64,7 @@ private final ShareQueue queue;
         this.remedies = new Remedies(world, history, commands);
         this.readBack = new ReadBack(world, history);
         this.group = new Group(world, history, traffic);
-this.queue = new ShareQueue(world, history, traffic);
+        this.queue = new ShareQueue(world, history, traffic);
         this.probe = new KagamiProducer(world, history, Write.Kind.IDEMPOTENT);
         world.target.faults =
                 request -> sourceAudit.onRequest(request) ? sourceFaults.onChange(request) : WriteFault.NONE;
@@ -202,7 +202,7 @@ this.queue = new ShareQueue(world, history, traffic);
                     new SourceProducer(world, history, traffic, kind)::step);
         }
         traffic.start(group.applications.client.process(), group::step);
-queue.workers.forEach(worker -> traffic.start(worker.client.process(), worker::step));
+        queue.workers.forEach(worker -> traffic.start(worker.client.process(), worker::step));
         if (world.pipelines != null) {
             world.mirror.run(SETTLE_MS / 2 + random.nextInt(STEP_MS_MAX));
         }
@@ -317,7 +317,7 @@ queue.workers.forEach(worker -> traffic.start(worker.client.process(), worker::s
         long mirroredId = readBack.check(name);
         if (!world.role(name).isWritable()) {
             LifecycleWorld.partitions(name).forEach(group::consumeOnSource);
-LifecycleWorld.partitions(name).forEach(queue::consumeOnSource);
+            LifecycleWorld.partitions(name).forEach(queue::consumeOnSource);
             return;
         }
         long id = probe.newProducerId();
@@ -330,7 +330,7 @@ LifecycleWorld.partitions(name).forEach(queue::consumeOnSource);
                 group.consumeOnKagami(partition);
                 return null;
             });
-queue.finish(partition);
+            queue.finish(partition);
         }
     }
 }

@@ -72,7 +72,7 @@ final class LifecycleWorld {
         }
         mirror.auditor.allowInFlight(PATIENCE_MS);
         mirror.configs.put("groups.sync.interval.ms", "2000");
-mirror.configs.put("groups.share.acknowledgements", Boolean.toString(mix.copiesAcknowledgements()));
+        mirror.configs.put("groups.share.acknowledgements", Boolean.toString(mix.copiesAcknowledgements()));
         for (String topic : TOPICS) {
             source.create(topic, partitions(topic).size());
             source.configs.put(topic, new TreeMap<>(Map.of("segment.ms", Integer.toString(mix.segmentMs()))));

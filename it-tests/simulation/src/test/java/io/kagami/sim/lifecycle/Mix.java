@@ -43,7 +43,9 @@ record Mix(
         Set<Threshold> lowered,
         boolean evictsFiles,
         int segmentMs,
-        boolean keepsCut, PipelineMix pipelines, boolean copiesAcknowledgements) {
+        boolean keepsCut,
+        PipelineMix pipelines,
+        boolean copiesAcknowledgements) {
 
     /** What a brief seed does before its failover. Some of these commands cost the cut. */
     private static final List<Command> BRIEF = List.of(
@@ -86,7 +88,8 @@ record Mix(
                 random.nextBoolean(),
                 pick(random, List.of(3_000, 600_000)),
                 hasPipelines || random.nextInt(3) == 0,
-                hasPipelines ? PipelineMix.draw(random, 4) : null, random.nextBoolean());
+                hasPipelines ? PipelineMix.draw(random, 4) : null,
+                random.nextBoolean());
     }
 
     /** For a seed that spends its time before and during a failover of the whole mirror. */
@@ -110,7 +113,8 @@ record Mix(
                 random.nextBoolean(),
                 pick(random, List.of(3_000, 600_000)),
                 true,
-                PipelineMix.draw(random, 1), random.nextBoolean());
+                PipelineMix.draw(random, 1),
+                random.nextBoolean());
     }
 
     static <T> T pick(RandomGenerator random, List<T> choices) {
@@ -134,7 +138,7 @@ record Mix(
                 "mirror.state.topic.num.partitions",
                 "1"));
         settings.putAll(ShareQueue.SETTINGS);
-if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
+        if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
             settings.putAll(Corruption.SETTINGS);
         }
         if (pipelines != null) {

@@ -11,7 +11,7 @@ enum Outcome {
     REHEARSAL,
     PASSED_CHECK,
     REMEDY,
-SHARE_ACKNOWLEDGEMENT,
+    SHARE_ACKNOWLEDGEMENT,
     JOURNAL_APPEND,
     BACKLOG_APPEND,
     /** A follower has fetched a backlog from the memory of its leader. */

@@ -1,36 +1,43 @@
 package io.kagami.sim.lifecycle;
-import java.util.ArrayList;
+
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.core.group.ShareState;
+import io.kagami.sim.client.Client;
+import io.kagami.sim.client.Records;
+import io.kagami.sim.client.RequestFailed;
+import io.kagami.sim.client.ShareMember;
+import io.kagami.sim.client.ShareMember.Delivery;
+import io.kagami.sim.fault.Fault;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.SourceShareGroups;
+import io.kagami.sim.world.Invariant;
 import java.time.Duration;
-import org.apache.kafka.common.protocol.Errors;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
-import io.kagami.sim.world.Invariant;
-import org.apache.kafka.common.IsolationLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
-import io.kagami.sim.client.RequestFailed;
 import java.util.Set;
-import io.kagami.sim.client.ShareMember;
 import java.util.SortedMap;
-import io.kagami.sim.source.SourceLog;
-import io.kagami.sim.source.SourceShareGroups;
-import io.kagami.broker.core.cluster.TopicImage;
-import org.apache.kafka.common.TopicPartition;
 import java.util.TreeMap;
-
-import io.kagami.sim.client.ShareMember.Delivery;
-import io.kagami.sim.client.Client;
-import io.kagami.sim.client.Records;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
-import io.kagami.mirror.core.group.ShareState;
-import io.kagami.sim.fault.Fault;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+
 /** A {@code read_committed} share group with two members, on the cluster that has the topic's applications. They join for each step, so that a handover can succeed. */
 final class ShareQueue {
     static final String ID = "q";
 
     /** A member that could not leave is soon removed. */
-    static final Map<String, String> SETTINGS = Map.of("group.share.min.session.timeout.ms", "6000", "group.share.session.timeout.ms", "6000", "group.share.delivery.count.limit", "10");
+    static final Map<String, String> SETTINGS = Map.of(
+            "group.share.min.session.timeout.ms",
+            "6000",
+            "group.share.session.timeout.ms",
+            "6000",
+            "group.share.delivery.count.limit",
+            "10");
 
     private static final int HOLD_MS_MAX = 600;
     private static final int WAIT_MS = 300;
@@ -61,21 +68,27 @@ final class ShareQueue {
         world.source.shares.enable();
         Worker first = workers.get(0);
         first.client.retry(LifecycleWorld.PATIENCE_MS, () -> {
-            first.member.configure(new TreeMap<>(Map.of("share.auto.offset.reset", "earliest", "share.isolation.level", "read_committed")));
+            first.member.configure(new TreeMap<>(
+                    Map.of("share.auto.offset.reset", "earliest", "share.isolation.level", "read_committed")));
             return null;
         });
     }
 
     private void requireProcessed(TopicPartition partition, long offset, String name, String cluster) {
         world.require(
-            processed.contains(name) || history.hasDiverged(partition) || history.isAbortedByStop(history.write(name)),
-            Invariant.SHARE_DELIVERY,
-            () -> "The share group skips " + history.write(name) + " at " + offset + " on " + cluster);
+                processed.contains(name)
+                        || history.hasDiverged(partition)
+                        || history.isAbortedByStop(history.write(name)),
+                Invariant.SHARE_DELIVERY,
+                () -> "The share group skips " + history.write(name) + " at " + offset + " on " + cluster);
     }
 
     void consumeOnSource(TopicPartition partition) {
         SourceLog log = world.sourceLog(partition);
-        world.require(world.source.shares.fencingReads == 0, Invariant.UNHARMED_TARGET, () -> "The mirror has fenced a leader of the source's share group");
+        world.require(
+                world.source.shares.fencingReads == 0,
+                Invariant.UNHARMED_TARGET,
+                () -> "The mirror has fenced a leader of the source's share group");
         if (log == null) {
             return;
         }
@@ -107,7 +120,9 @@ final class ShareQueue {
             worker.consume(partition, true);
             // The offsets of a gap at the log end are passed with the next batch.
             if (!visible.isEmpty() && worker.member.position(partition).offset() <= visible.lastKey()) {
-                throw new RequestFailed(Errors.OFFSET_NOT_AVAILABLE, "the share group has not passed " + visible.lastKey() + " of " + partition);
+                throw new RequestFailed(
+                        Errors.OFFSET_NOT_AVAILABLE,
+                        "the share group has not passed " + visible.lastKey() + " of " + partition);
             }
             visible.forEach((offset, name) -> requireProcessed(partition, offset, name, "Kagami"));
             return null;
@@ -137,7 +152,9 @@ final class ShareQueue {
         }
 
         private Period period(TopicPartition partition) {
-            return world.role(partition.topic()).isWritable() ? new Period(partition, history.starts(partition.topic())) : null;
+            return world.role(partition.topic()).isWritable()
+                    ? new Period(partition, history.starts(partition.topic()))
+                    : null;
         }
 
         private int tenure(TopicPartition partition) {
@@ -152,7 +169,12 @@ final class ShareQueue {
             int tenure = tenure(partition);
             long askedAtMs = world.nowMs();
             member.join(partition.topic());
-            Held own = new Held(period, tenure, member.fetch(partition, eager ? 500 : 1 + world.random.nextInt(8), world.random.nextBoolean(), WAIT_MS), new ArrayList<>());
+            Held own = new Held(
+                    period,
+                    tenure,
+                    member.fetch(
+                            partition, eager ? 500 : 1 + world.random.nextInt(8), world.random.nextBoolean(), WAIT_MS),
+                    new ArrayList<>());
             if (period != null && period.equals(period(partition))) {
                 judge(own, confirmedBefore);
             }
@@ -164,17 +186,27 @@ final class ShareQueue {
             for (Delivery each : own.deliveries()) {
                 int choice = eager || each.count() > 2 ? 0 : world.random.nextInt(8);
                 if (choice < 7) {
-                    results.put(each.offset(), choice < 4 ? AcknowledgeType.ACCEPT : choice < 5 ? AcknowledgeType.REJECT : AcknowledgeType.RELEASE);
+                    results.put(
+                            each.offset(),
+                            choice < 4
+                                    ? AcknowledgeType.ACCEPT
+                                    : choice < 5 ? AcknowledgeType.REJECT : AcknowledgeType.RELEASE);
                 }
                 if (choice < 5 && each.record() != null) {
-                    processed.add(Write.nameOf(each.record())); done.add(each.offset());
+                    processed.add(Write.nameOf(each.record()));
+                    done.add(each.offset());
                 }
             }
-            
+
             Errors error = member.acknowledge(results, true);
             if (period != null && period.equals(period(partition))) {
-                world.require(own.takenAway().isEmpty() || tenure != tenure(partition) || world.nowMs() - askedAtMs >= LOCK_MS || mayLoseState(),
-                    Invariant.SHARE_DELIVERY, () -> "Two members have locked " + own.takenAway() + " of " + partition);
+                world.require(
+                        own.takenAway().isEmpty()
+                                || tenure != tenure(partition)
+                                || world.nowMs() - askedAtMs >= LOCK_MS
+                                || mayLoseState(),
+                        Invariant.SHARE_DELIVERY,
+                        () -> "Two members have locked " + own.takenAway() + " of " + partition);
                 if (error == Errors.NONE && !done.isEmpty()) {
                     confirmed.computeIfAbsent(period, any -> new HashSet<>()).addAll(done);
                     world.outcomes.accept(Outcome.SHARE_ACKNOWLEDGEMENT);
@@ -186,11 +218,17 @@ final class ShareQueue {
         private void judge(Held own, Set<Long> confirmedBefore) {
             for (Delivery each : own.deliveries()) {
                 String name = each.record() == null ? null : Write.nameOf(each.record());
-                world.require(!confirmedBefore.contains(each.offset()) || mayLoseState(), Invariant.SHARE_DELIVERY,
-                    () -> history.write(name) + " is delivered again at " + each.offset() + " after its acknowledgement was confirmed");
+                world.require(
+                        !confirmedBefore.contains(each.offset()) || mayLoseState(),
+                        Invariant.SHARE_DELIVERY,
+                        () -> history.write(name) + " is delivered again at " + each.offset()
+                                + " after its acknowledgement was confirmed");
                 held.stream()
-                    .filter(other -> own.period().equals(other.period()) && other.deliveries().stream().anyMatch(earlier -> earlier.offset() == each.offset() && earlier.count() <= each.count()))
-                    .forEach(other -> other.takenAway().add(name + " at " + each.offset()));
+                        .filter(other -> own.period().equals(other.period())
+                                && other.deliveries().stream()
+                                        .anyMatch(earlier ->
+                                                earlier.offset() == each.offset() && earlier.count() <= each.count()))
+                        .forEach(other -> other.takenAway().add(name + " at " + each.offset()));
             }
         }
     }

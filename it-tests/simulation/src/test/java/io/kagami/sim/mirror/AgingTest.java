@@ -1,11 +1,11 @@
 package io.kagami.sim.mirror;
-import io.kagami.mirror.core.group.ShareState;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.Records;
 import io.kagami.sim.disk.SimFileSystem;
@@ -130,7 +130,7 @@ class AgingTest {
         MirrorWorld.simulate(1, 3, SETTINGS, started -> {
             world = started;
             source = world.source;
-source.shares.enable();
+            source.shares.enable();
             source.create("t", PARTITIONS);
             world.startMirror();
             for (int round = 0; round < rounds; round++) {

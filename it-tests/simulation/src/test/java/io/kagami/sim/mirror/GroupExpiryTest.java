@@ -75,11 +75,10 @@ class GroupExpiryTest {
     @ValueSource(ints = {1, 3})
     void unusedOffsetsAndTheirRowsExpireOnTimeDespiteARestart(int nodes) {
         simulate(nodes, () -> {
-            
             commitOnSource("moved", 5);
             world.applications.commit("console", "t0", 0, 1);
             world.run(20_000);
-            
+
             source.committed.keySet().retainAll(Set.of("billing"));
             long dueAtMs = world.nowMs() + RETENTION_MS;
             world.run(20_000);

@@ -351,4 +351,6 @@ class GroupOffsetsTest {
             commitOnSource("moved", "t0", 1);
             world.run(ROUND_MS);
             assertThat(offset("moved", "t0")).isEqualTo(1);
-        }); } }
+        });
+    }
+}

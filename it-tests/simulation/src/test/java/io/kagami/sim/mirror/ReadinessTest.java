@@ -1,6 +1,4 @@
 package io.kagami.sim.mirror;
-import org.apache.kafka.common.protocol.ApiKeys;
-import io.kagami.mirror.core.group.ShareState;
 
 import static io.kagami.sim.mirror.MirrorWorld.simulate;
 import static io.kagami.sim.mirror.Notices.notice;
@@ -9,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.stop.ReceiptText;
 import io.kagami.protocol.MirrorMessages;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
@@ -24,6 +23,7 @@ import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -265,12 +265,15 @@ class ReadinessTest {
     }
 
     private static List<Notice> addShareGroup(MirrorWorld world) {
- world.source.shares.enable();
- world.source.shares.state("workers", "t0", 0).acknowledge(Map.of(0L, ShareState.Delivery.AVAILABLE, 1L, ShareState.Delivery.ACKNOWLEDGED), 0);
- return List.of(StatusCode.SHARE_REPEATS.of(1, "workers"));
-}
+        world.source.shares.enable();
+        world.source
+                .shares
+                .state("workers", "t0", 0)
+                .acknowledge(Map.of(0L, ShareState.Delivery.AVAILABLE, 1L, ShareState.Delivery.ACKNOWLEDGED), 0);
+        return List.of(StatusCode.SHARE_REPEATS.of(1, "workers"));
+    }
 
-private static List<Notice> groupWarnings(MirrorWorld world) {
+    private static List<Notice> groupWarnings(MirrorWorld world) {
         return checked(world, Severity.WARNING).stream()
                 .map(notice -> notice.with("sync", null))
                 .toList();
@@ -278,23 +281,24 @@ private static List<Notice> groupWarnings(MirrorWorld world) {
 
     @Test
     void planCheckAndDrainNameWhatShareGroupsWouldLack() {
- simulate(world -> {
-  world.source.versionsMax.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1);
-  world.source.groups.commit("counts", "t0", 0, 1, -1);
-  world.source.groups.streamsGroups.add("counts");
-  world.source.groups.configs.put("workers", Map.of("errors.deadletterqueue.topic.name", "failed"));
-  Notice repeats = addShareGroup(world).get(0);
-  Notice deadLetters = StatusCode.DEAD_LETTER_QUEUES.of("workers");
-  mirror(world, "t0", "t1");
+        simulate(world -> {
+            world.source.versionsMax.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1);
+            world.source.groups.commit("counts", "t0", 0, 1, -1);
+            world.source.groups.streamsGroups.add("counts");
+            world.source.groups.configs.put("workers", Map.of("errors.deadletterqueue.topic.name", "failed"));
+            Notice repeats = addShareGroup(world).get(0);
+            Notice deadLetters = StatusCode.DEAD_LETTER_QUEUES.of("workers");
+            mirror(world, "t0", "t1");
 
-  assertThat(planWarnings(world)).contains(deadLetters);
-  assertThat(groupWarnings(world)).containsExactly(repeats, deadLetters);
-  assertThat(ok(world.operator.drain("t0", 30_000)).topics().get(0).errorMessage()).contains(repeats.text(), deadLetters.text());
-  assertThat(world.committed("counts", "t0", 0)).isEqualTo(1);
- });
-}
+            assertThat(planWarnings(world)).contains(deadLetters);
+            assertThat(groupWarnings(world)).containsExactly(repeats, deadLetters);
+            assertThat(ok(world.operator.drain("t0", 30_000)).topics().get(0).errorMessage())
+                    .contains(repeats.text(), deadLetters.text());
+            assertThat(world.committed("counts", "t0", 0)).isEqualTo(1);
+        });
+    }
 
-@Test
+    @Test
     void aNewCoordinatorWithoutASourceNamesThoseGroupsAndClaimsNoOffsetAge() {
         simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
             List<Notice> groups = addShareGroup(world);

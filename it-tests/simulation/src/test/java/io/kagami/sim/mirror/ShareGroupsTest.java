@@ -1,28 +1,30 @@
 package io.kagami.sim.mirror;
-import java.util.ArrayList;
-import org.apache.kafka.common.protocol.Errors;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.stream.LongStream;
-import java.util.Map;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.kagami.sim.client.ShareMember;
-import java.util.SortedMap;
-import io.kagami.sim.source.SourceLog;
-import io.kagami.protocol.status.StatusCode;
-import io.kagami.sim.source.Target;
-import org.junit.jupiter.api.Test;
-import org.apache.kafka.common.TopicPartition;
-import io.kagami.sim.source.Transactions;
-import java.util.TreeMap;
-import org.junit.jupiter.params.provider.ValueSource;
-import static org.assertj.core.api.Assertions.assertThat;
 
 import static io.kagami.sim.mirror.Operator.ok;
-import io.kagami.mirror.core.group.ShareState;
-import io.kagami.sim.client.ShareMember.Delivery;
-import org.apache.kafka.clients.consumer.AcknowledgeType;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.group.ShareState;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.client.ShareMember;
+import io.kagami.sim.client.ShareMember.Delivery;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.Target;
+import io.kagami.sim.source.Transactions;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
 /** The share group q reads tin, which has 30 records, and writes tout. */
 class ShareGroupsTest {
     private static final long ROUND_MS = 3_000;
@@ -35,23 +37,27 @@ class ShareGroupsTest {
     private ShareMember member;
 
     private void simulate(Map<String, String> configs, Runnable scenario) {
-        MirrorWorld.simulate(1, 1, Map.of("mirror.state.topic.num.partitions", "1", "offsets.topic.num.partitions", "1"), started -> {
-            world = started;
-            world.source.holes = 0;
-            new Target(world.source);
-            new Transactions(world.source);
-            world.source.shares.enable();
-            world.configs.put("groups.sync.interval.ms", "1000");
-            world.configs.putAll(configs);
-            input = world.source.create("tin", 1).partitions.get(0);
-            output = world.source.create("tout", 1).partitions.get(0);
-            IntStream.range(0, 30).forEach(i -> input.appendBatch(1, 10));
-            output.appendBatch(1, 10);
-            member = new ShareMember(world.applications.client, "q", "a");
-            world.startMirror();
-            world.awaitEqual();
-            scenario.run();
-        });
+        MirrorWorld.simulate(
+                1,
+                1,
+                Map.of("mirror.state.topic.num.partitions", "1", "offsets.topic.num.partitions", "1"),
+                started -> {
+                    world = started;
+                    world.source.holes = 0;
+                    new Target(world.source);
+                    new Transactions(world.source);
+                    world.source.shares.enable();
+                    world.configs.put("groups.sync.interval.ms", "1000");
+                    world.configs.putAll(configs);
+                    input = world.source.create("tin", 1).partitions.get(0);
+                    output = world.source.create("tout", 1).partitions.get(0);
+                    IntStream.range(0, 30).forEach(i -> input.appendBatch(1, 10));
+                    output.appendBatch(1, 10);
+                    member = new ShareMember(world.applications.client, "q", "a");
+                    world.startMirror();
+                    world.awaitEqual();
+                    scenario.run();
+                });
     }
 
     private void simulateWhole(Runnable scenario) {
@@ -96,7 +102,10 @@ class ShareGroupsTest {
     }
 
     private static List<Long> offsets(long... bounds) {
-        return IntStream.range(0, bounds.length / 2).boxed().flatMap(i -> LongStream.range(bounds[2 * i], bounds[2 * i + 1]).boxed()).toList();
+        return IntStream.range(0, bounds.length / 2)
+                .boxed()
+                .flatMap(i -> LongStream.range(bounds[2 * i], bounds[2 * i + 1]).boxed())
+                .toList();
     }
 
     @ParameterizedTest
@@ -162,7 +171,8 @@ class ShareGroupsTest {
             world.run(2 * ROUND_MS);
             failOver();
 
-            assertThat(Stops.receipt(world, "tin").differences()).contains(StatusCode.SHARE_REPEATS.of(30, "q").text());
+            assertThat(Stops.receipt(world, "tin").differences())
+                    .contains(StatusCode.SHARE_REPEATS.of(30, "q").text());
             assertThat(pending()).isEqualTo(offsets(0, 30));
         });
     }
@@ -188,7 +198,8 @@ class ShareGroupsTest {
             world.source.groups.commit("q", "tout", 0, 1, -1);
             ok(world.operator.push("tin"));
 
-            assertThat(world.operator.handOver("tin", 30_000).topics().get(0).causes()).anyMatch(cause -> cause.is(StatusCode.HANDOVER_GROUP_TYPES));
+            assertThat(world.operator.handOver("tin", 30_000).topics().get(0).causes())
+                    .anyMatch(cause -> cause.is(StatusCode.HANDOVER_GROUP_TYPES));
             assertThat(world.writable("tin", 0)).isTrue();
         });
     }

@@ -1,27 +1,29 @@
 package io.kagami.sim.replication;
-import java.time.Duration;
-import org.apache.kafka.common.protocol.Errors;
-import java.util.stream.IntStream;
-import java.util.List;
-import java.util.stream.LongStream;
-import java.util.Map;
-import org.apache.kafka.common.record.internal.MemoryRecords;
-import io.kagami.sim.mirror.MirrorWorld;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.client.ShareMember;
-import org.apache.kafka.common.record.internal.SimpleRecord;
-import java.util.SortedMap;
-import org.junit.jupiter.api.Test;
-import org.apache.kafka.common.TopicPartition;
-import java.util.TreeMap;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.kagami.sim.client.ShareMember.Delivery;
-import org.apache.kafka.clients.consumer.AcknowledgeType;
-import io.kagami.sim.client.Client;
 import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.mirror.MirrorWorld;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import org.apache.kafka.clients.consumer.AcknowledgeType;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+
 /** The delivery of records to the share group q on three nodes. */
 class ShareDeliveryTest {
     private static final TopicPartition QUEUE = new TopicPartition("queue", 0);
@@ -101,7 +103,9 @@ class ShareDeliveryTest {
             Client client = newClient();
             assertThat(offsets(remoteMember(client))).containsExactly(0L);
             member.join(QUEUE.topic());
-            assertThatThrownBy(() -> member.fetch(QUEUE, 1, false, 100)).isInstanceOfSatisfying(RequestFailed.class, e -> assertThat(e.error()).isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED));
+            assertThatThrownBy(() -> member.fetch(QUEUE, 1, false, 100))
+                    .isInstanceOfSatisfying(RequestFailed.class, e -> assertThat(e.error())
+                            .isEqualTo(Errors.SHARE_SESSION_LIMIT_REACHED));
 
             client.process().kill();
             world.run(1_000);
@@ -146,27 +150,35 @@ class ShareDeliveryTest {
 
     @Test
     void abortedRecordsAndMarkersAreNotDeliveredAndLeaveNoLag() {
-        simulate(Map.of(), Map.of("share.auto.offset.reset", "earliest", "share.isolation.level", "read_committed"), () -> {
-            applications.end(applications.begin("aborts", QUEUE.topic(), 0), false);
-            Applications.Transaction open = applications.begin("commits", QUEUE.topic(), 0);
-            assertThat(offsets(member)).isEmpty();
+        simulate(
+                Map.of(),
+                Map.of("share.auto.offset.reset", "earliest", "share.isolation.level", "read_committed"),
+                () -> {
+                    applications.end(applications.begin("aborts", QUEUE.topic(), 0), false);
+                    Applications.Transaction open = applications.begin("commits", QUEUE.topic(), 0);
+                    assertThat(offsets(member)).isEmpty();
 
-            applications.end(open, true);
-            assertThat(offsets(member)).containsExactly(open.firstOffset());
-            accept(member, open.firstOffset());
-            assertThat(offsets(member)).isEmpty();
-            assertThat(member.position(QUEUE).lag()).isZero();
-        });
+                    applications.end(open, true);
+                    assertThat(offsets(member)).containsExactly(open.firstOffset());
+                    accept(member, open.firstOffset());
+                    assertThat(offsets(member)).isEmpty();
+                    assertThat(member.position(QUEUE).lag()).isZero();
+                });
     }
 
     @Test
     void aQuotaLimitsTheRate() {
         simulate(() -> {
             applications.admin.setDefaultQuota("consumer_byte_rate", 1_000);
-            IntStream.range(0, 60).forEach(i -> applications.records.produce(QUEUE, null, MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1_000]))));
+            IntStream.range(0, 60)
+                    .forEach(i -> applications.records.produce(
+                            QUEUE,
+                            null,
+                            MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(new byte[1_000]))));
             long beganMs = world.nowMs();
             for (int accepted = 0; accepted < 60; ) {
-                long[] offsets = offsets(member).stream().mapToLong(Long::longValue).toArray();
+                long[] offsets =
+                        offsets(member).stream().mapToLong(Long::longValue).toArray();
                 accept(member, offsets);
                 accepted += offsets.length;
             }

@@ -71,7 +71,7 @@ public final class Source {
     public Errors configsError = Errors.NONE;
     public Errors metadataError = Errors.NONE;
     public final SourceGroups groups = new SourceGroups();
-public final SourceShareGroups shares = new SourceShareGroups(this);
+    public final SourceShareGroups shares = new SourceShareGroups(this);
     /** Null when it cannot have mirrors. */
     public Function<DescribeClusterMirrorsRequest, DescribeClusterMirrorsResponse> mirrors;
 

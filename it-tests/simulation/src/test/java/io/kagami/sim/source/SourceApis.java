@@ -55,7 +55,9 @@ record SourceApis(Source source, int self) {
                     .setHost(source.nodes.get(id).host())
                     .setPort(SourceBroker.PORT);
         } else if (request instanceof ListGroupsRequestData) {
-            return source.groups.list(self, source.shares.list(self)); } else if (SourceShareGroups.serves(request)) { return source.shares.respond(self, request);
+            return source.groups.list(self, source.shares.list(self));
+        } else if (SourceShareGroups.serves(request)) {
+            return source.shares.respond(self, request);
         } else if (request instanceof OffsetFetchRequestData offsets) {
             return source.groups.fetch(self, offsets);
         } else if (request instanceof DescribeConfigsRequestData configs) {

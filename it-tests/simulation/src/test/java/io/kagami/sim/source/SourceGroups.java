@@ -50,7 +50,6 @@ public final class SourceGroups {
     /** A partition for which the group has committed in an open transaction. */
     public final Map<String, At> pending = new TreeMap<>();
 
-    
     /** Those of {@link #committed} that use the streams protocol. */
     public final Set<String> streamsGroups = new TreeSet<>();
 

@@ -1,42 +1,48 @@
 package io.kagami.sim.source;
-import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
-import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
-import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.ApiMessage;
+
+import io.kagami.mirror.core.group.ShareState.Delivery;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.protocol.PrivateMessage;
 import java.util.Comparator;
-import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
-import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import java.util.EnumSet;
-import org.apache.kafka.common.protocol.Errors;
 import java.util.List;
-import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
-import java.util.stream.LongStream;
 import java.util.Map;
 import java.util.NavigableMap;
-import io.kagami.protocol.PrivateMessage;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData.AlterShareGroupOffsetsResponsePartition;
+import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData.AlterShareGroupOffsetsResponseTopic;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsRequestData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseGroup;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponsePartition;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseTopic;
+import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.ReadShareGroupStateRequestData;
 import org.apache.kafka.common.message.ReadShareGroupStateResponseData;
-import java.util.Set;
+import org.apache.kafka.common.message.ReadShareGroupStateResponseData.ReadStateResult;
 import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
 import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
-import java.util.stream.Stream;
-import java.util.TreeMap;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.WriteShareGroupStateRequestData;
 import org.apache.kafka.common.message.WriteShareGroupStateResponseData;
-
-import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseGroup;
-import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponseTopic;
-import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData.DescribeShareGroupOffsetsResponsePartition;
-import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData.AlterShareGroupOffsetsResponseTopic;
-import org.apache.kafka.common.message.AlterShareGroupOffsetsResponseData.AlterShareGroupOffsetsResponsePartition;
-import org.apache.kafka.common.message.ReadShareGroupStateResponseData.ReadStateResult;
 import org.apache.kafka.common.message.WriteShareGroupStateResponseData.WriteStateResult;
-import io.kagami.mirror.ports.LocalGroups.At;
-import io.kagami.mirror.core.group.ShareState.Delivery;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
+
 /** The share groups of the simulated source. As in Kafka, a stored start offset is that from before the last acknowledgements. */
 public final class SourceShareGroups {
-    private static final Set<ApiKeys> APIS = EnumSet.of(ApiKeys.SHARE_GROUP_DESCRIBE, ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, ApiKeys.ALTER_SHARE_GROUP_OFFSETS, ApiKeys.READ_SHARE_GROUP_STATE, ApiKeys.WRITE_SHARE_GROUP_STATE);
+    private static final Set<ApiKeys> APIS = EnumSet.of(
+            ApiKeys.SHARE_GROUP_DESCRIBE,
+            ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
+            ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
+            ApiKeys.READ_SHARE_GROUP_STATE,
+            ApiKeys.WRITE_SHARE_GROUP_STATE);
 
     private record Entry(Delivery state, int count) {}
 
@@ -44,11 +50,13 @@ public final class SourceShareGroups {
     public static final class State {
         /** -1 until the first acknowledgement. */
         private long start = -1;
+
         private int leaderEpoch;
         private final NavigableMap<Long, Entry> entries = new TreeMap<>();
 
         public boolean isDone(long offset) {
-            return offset < start || (entries.containsKey(offset) && entries.get(offset).state() != Delivery.AVAILABLE);
+            return offset < start
+                    || (entries.containsKey(offset) && entries.get(offset).state() != Delivery.AVAILABLE);
         }
 
         private long doneCount() {
@@ -61,7 +69,8 @@ public final class SourceShareGroups {
             while (isDone(start)) {
                 entries.remove(start++);
             }
-            results.forEach((offset, state) -> entries.merge(offset, new Entry(state, 1), (before, next) -> new Entry(state, before.count() + 1)));
+            results.forEach((offset, state) ->
+                    entries.merge(offset, new Entry(state, 1), (before, next) -> new Entry(state, before.count() + 1)));
             leaderEpoch = epoch;
         }
     }
@@ -88,7 +97,8 @@ public final class SourceShareGroups {
     }
 
     public State state(String group, String topic, int partition) {
-        return groups.computeIfAbsent(group, any -> new TreeMap<>(Comparator.comparing(At::toString))).computeIfAbsent(new At(topic, partition), any -> new State());
+        return groups.computeIfAbsent(group, any -> new TreeMap<>(Comparator.comparing(At::toString)))
+                .computeIfAbsent(new At(topic, partition), any -> new State());
     }
 
     public void clear() {
@@ -96,12 +106,19 @@ public final class SourceShareGroups {
     }
 
     void deleteOffsets(String topic) {
-        groups.values().forEach(states -> states.keySet().removeIf(at -> at.topic().equals(topic)));
+        groups.values()
+                .forEach(states -> states.keySet().removeIf(at -> at.topic().equals(topic)));
     }
 
     List<ListedGroup> list(int node) {
-        return groups.keySet().stream().filter(group -> source.groups.coordinator(group) == node)
-            .map(group -> new ListedGroup().setGroupId(group).setGroupType("share").setProtocolType("share").setGroupState(stateOf(group))).toList();
+        return groups.keySet().stream()
+                .filter(group -> source.groups.coordinator(group) == node)
+                .map(group -> new ListedGroup()
+                        .setGroupId(group)
+                        .setGroupType("share")
+                        .setProtocolType("share")
+                        .setGroupState(stateOf(group)))
+                .toList();
     }
 
     private String stateOf(String group) {
@@ -114,31 +131,57 @@ public final class SourceShareGroups {
 
     ApiMessage respond(int node, ApiMessage request) {
         if (request instanceof ShareGroupDescribeRequestData describe) {
-            return new ShareGroupDescribeResponseData().setGroups(describe.groupIds().stream().map(group -> describe(node, group)).toList());
+            return new ShareGroupDescribeResponseData()
+                    .setGroups(describe.groupIds().stream()
+                            .map(group -> describe(node, group))
+                            .toList());
         } else if (request instanceof DescribeShareGroupOffsetsRequestData offsets) {
-            return new DescribeShareGroupOffsetsResponseData().setGroups(offsets.groups().stream().map(group -> offsets(node, group.groupId())).toList());
+            return new DescribeShareGroupOffsetsResponseData()
+                    .setGroups(offsets.groups().stream()
+                            .map(group -> offsets(node, group.groupId()))
+                            .toList());
         } else if (request instanceof AlterShareGroupOffsetsRequestData alter) {
             return alter(node, alter);
         }
-        return request instanceof ReadShareGroupStateRequestData read ? read(read) : write((WriteShareGroupStateRequestData) request);
+        return request instanceof ReadShareGroupStateRequestData read
+                ? read(read)
+                : write((WriteShareGroupStateRequestData) request);
     }
 
     private ShareGroupDescribeResponseData.DescribedGroup describe(int node, String group) {
         Errors error = source.groups.refusal(node, group);
-        return new ShareGroupDescribeResponseData.DescribedGroup().setGroupId(group).setGroupState(stateOf(group))
-            .setErrorCode((error == Errors.NONE && !groups.containsKey(group) ? Errors.GROUP_ID_NOT_FOUND : error).code())
-            .setMembers(Stream.ofNullable(active.get(group)).map(topic -> new ShareGroupDescribeResponseData.Member().setSubscribedTopicNames(List.of(topic))).toList());
+        return new ShareGroupDescribeResponseData.DescribedGroup()
+                .setGroupId(group)
+                .setGroupState(stateOf(group))
+                .setErrorCode(
+                        (error == Errors.NONE && !groups.containsKey(group) ? Errors.GROUP_ID_NOT_FOUND : error).code())
+                .setMembers(Stream.ofNullable(active.get(group))
+                        .map(topic ->
+                                new ShareGroupDescribeResponseData.Member().setSubscribedTopicNames(List.of(topic)))
+                        .toList());
     }
 
     private DescribeShareGroupOffsetsResponseGroup offsets(int node, String group) {
-        var response = new DescribeShareGroupOffsetsResponseGroup().setGroupId(group).setErrorCode(source.groups.refusal(node, group).code());
+        var response = new DescribeShareGroupOffsetsResponseGroup()
+                .setGroupId(group)
+                .setErrorCode(source.groups.refusal(node, group).code());
         groups.getOrDefault(group, Map.of()).forEach((at, state) -> {
             if (response.errorCode() == 0 && source.topics.containsKey(at.topic())) {
                 boolean known = coordinatorAvailable && state.start >= 0;
-                response.topics().add(new DescribeShareGroupOffsetsResponseTopic().setTopicName(at.topic()).setTopicId(source.topics.get(at.topic()).id)
-                    .setPartitions(List.of(new DescribeShareGroupOffsetsResponsePartition().setPartitionIndex(at.partition())
-                        .setStartOffset(known ? state.start : -1).setLeaderEpoch(state.leaderEpoch)
-                        .setLag(known ? source.log(at.topic(), at.partition()).end - state.start - state.doneCount() : -1))));
+                response.topics()
+                        .add(new DescribeShareGroupOffsetsResponseTopic()
+                                .setTopicName(at.topic())
+                                .setTopicId(source.topics.get(at.topic()).id)
+                                .setPartitions(List.of(new DescribeShareGroupOffsetsResponsePartition()
+                                        .setPartitionIndex(at.partition())
+                                        .setStartOffset(known ? state.start : -1)
+                                        .setLeaderEpoch(state.leaderEpoch)
+                                        .setLag(
+                                                known
+                                                        ? source.log(at.topic(), at.partition()).end
+                                                                - state.start
+                                                                - state.doneCount()
+                                                        : -1))));
             }
         });
         return response;
@@ -146,27 +189,38 @@ public final class SourceShareGroups {
 
     private ApiMessage alter(int node, AlterShareGroupOffsetsRequestData request) {
         Errors refusal = source.groups.refusal(node, request.groupId());
-        Errors error = refusal == Errors.NONE && active.containsKey(request.groupId()) ? Errors.NON_EMPTY_GROUP : refusal;
+        Errors error =
+                refusal == Errors.NONE && active.containsKey(request.groupId()) ? Errors.NON_EMPTY_GROUP : refusal;
         var response = new AlterShareGroupOffsetsResponseData().setErrorCode(error.code());
         if (error != Errors.NONE) {
             return response;
         }
-        request.topics().forEach(topic -> response.responses().add(new AlterShareGroupOffsetsResponseTopic().setTopicName(topic.topicName())
-            .setPartitions(topic.partitions().stream().map(row -> {
-                boolean exists = source.topics.containsKey(topic.topicName());
-                if (exists) {
-                    State state = state(request.groupId(), topic.topicName(), row.partitionIndex());
-                    state.start = row.startOffset();
-                    state.entries.clear();
-                }
-                return new AlterShareGroupOffsetsResponsePartition().setPartitionIndex(row.partitionIndex()).setErrorCode((exists ? Errors.NONE : Errors.UNKNOWN_TOPIC_OR_PARTITION).code());
-            }).toList())));
+        request.topics().forEach(topic -> response.responses()
+                .add(new AlterShareGroupOffsetsResponseTopic()
+                        .setTopicName(topic.topicName())
+                        .setPartitions(topic.partitions().stream()
+                                .map(row -> {
+                                    boolean exists = source.topics.containsKey(topic.topicName());
+                                    if (exists) {
+                                        State state = state(request.groupId(), topic.topicName(), row.partitionIndex());
+                                        state.start = row.startOffset();
+                                        state.entries.clear();
+                                    }
+                                    return new AlterShareGroupOffsetsResponsePartition()
+                                            .setPartitionIndex(row.partitionIndex())
+                                            .setErrorCode(
+                                                    (exists ? Errors.NONE : Errors.UNKNOWN_TOPIC_OR_PARTITION).code());
+                                })
+                                .toList())));
         return response;
     }
 
     /** Null unless the state can be used. */
     private State find(String group, Uuid topicId, int partition, int leaderEpoch) {
-        Source.Topic topic = source.topics.values().stream().filter(each -> each.id.equals(topicId)).findAny().orElse(null);
+        Source.Topic topic = source.topics.values().stream()
+                .filter(each -> each.id.equals(topicId))
+                .findAny()
+                .orElse(null);
         if (topic == null || !coordinatorAvailable) {
             return null;
         }
@@ -175,20 +229,31 @@ public final class SourceShareGroups {
     }
 
     private static short error(State state, int leaderEpoch) {
-        return (state == null ? Errors.COORDINATOR_NOT_AVAILABLE : leaderEpoch < state.leaderEpoch ? Errors.FENCED_LEADER_EPOCH : Errors.NONE).code();
+        return (state == null
+                        ? Errors.COORDINATOR_NOT_AVAILABLE
+                        : leaderEpoch < state.leaderEpoch ? Errors.FENCED_LEADER_EPOCH : Errors.NONE)
+                .code();
     }
 
     private ApiMessage read(ReadShareGroupStateRequestData request) {
         var topic = request.topics().get(0);
         var asked = topic.partitions().get(0);
         State state = find(request.groupId(), topic.topicId(), asked.partition(), asked.leaderEpoch());
-        var result = new ReadShareGroupStateResponseData.PartitionResult().setPartition(asked.partition()).setErrorCode(error(state, asked.leaderEpoch()));
+        var result = new ReadShareGroupStateResponseData.PartitionResult()
+                .setPartition(asked.partition())
+                .setErrorCode(error(state, asked.leaderEpoch()));
         if (result.errorCode() == 0) {
             result.setStartOffset(state.start);
-            state.entries.forEach((offset, entry) -> result.stateBatches().add(new ReadShareGroupStateResponseData.StateBatch()
-                .setFirstOffset(offset).setLastOffset(offset).setDeliveryState(entry.state().code()).setDeliveryCount((short) entry.count())));
+            state.entries.forEach((offset, entry) -> result.stateBatches()
+                    .add(new ReadShareGroupStateResponseData.StateBatch()
+                            .setFirstOffset(offset)
+                            .setLastOffset(offset)
+                            .setDeliveryState(entry.state().code())
+                            .setDeliveryCount((short) entry.count())));
         }
-        return new ReadShareGroupStateResponseData().setResults(List.of(new ReadStateResult().setTopicId(topic.topicId()).setPartitions(List.of(result))));
+        return new ReadShareGroupStateResponseData()
+                .setResults(List.of(
+                        new ReadStateResult().setTopicId(topic.topicId()).setPartitions(List.of(result))));
     }
 
     private ApiMessage write(WriteShareGroupStateRequestData request) {
@@ -199,9 +264,14 @@ public final class SourceShareGroups {
         if (error == 0) {
             state.start = row.startOffset();
             row.stateBatches().forEach(batch -> LongStream.rangeClosed(batch.firstOffset(), batch.lastOffset())
-                .forEach(offset -> state.entries.put(offset, new Entry(Delivery.of(batch.deliveryState()), batch.deliveryCount()))));
+                    .forEach(offset -> state.entries.put(
+                            offset, new Entry(Delivery.of(batch.deliveryState()), batch.deliveryCount()))));
         }
-        return new WriteShareGroupStateResponseData().setResults(List.of(new WriteStateResult().setTopicId(topic.topicId())
-            .setPartitions(List.of(new WriteShareGroupStateResponseData.PartitionResult().setPartition(row.partition()).setErrorCode(error)))));
+        return new WriteShareGroupStateResponseData()
+                .setResults(List.of(new WriteStateResult()
+                        .setTopicId(topic.topicId())
+                        .setPartitions(List.of(new WriteShareGroupStateResponseData.PartitionResult()
+                                .setPartition(row.partition())
+                                .setErrorCode(error)))));
     }
 }

@@ -246,7 +246,7 @@ record TargetApis(Source source, Target target, int self) {
             source.topics.remove(name);
             source.configs.remove(name);
             source.groups.deleteOffsets(name);
-source.shares.deleteOffsets(name);
+            source.shares.deleteOffsets(name);
         }
         return new DeletableTopicResult().setName(name).setErrorCode(error.code());
     }

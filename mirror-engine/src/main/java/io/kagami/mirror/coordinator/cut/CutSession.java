@@ -148,8 +148,8 @@ final class CutSession {
      */
     CompletableFuture<Optional<Throwable>> round(BiConsumer<MirrorPartition, Cuts> scanned) {
         readFailure = null;
-commits.takeShareOffsets().forEach(tracker::onShareOffsets);
-CompletableFuture<SourceEnds> ends = new CompletableFuture<>();
+        commits.takeShareOffsets().forEach(tracker::onShareOffsets);
+        CompletableFuture<SourceEnds> ends = new CompletableFuture<>();
         return tolerate(() -> readEnds().thenAccept(read -> {
                     require(tracker.onEnds(read));
                     ends.complete(read);

@@ -1,15 +1,14 @@
 package io.kagami.mirror.coordinator.inspect;
-import io.kagami.mirror.loop.Flow;
-import java.util.Set;
-import io.kagami.mirror.source.SourceGroupConfigs;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceGroupConfigs;
 import io.kagami.mirror.source.SourceGroups;
 import io.kagami.mirror.sync.UnsupportedGroups;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
@@ -27,6 +26,7 @@ import java.util.ArrayList;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -60,7 +60,7 @@ public final class SourceInspection {
     private final SortedSet<String> groups = new TreeSet<>();
     private final Map<String, SourceGroups.Unsupported> unsupported = new TreeMap<>();
     private final Set<String> deadLettering = new TreeSet<>();
-private final List<PatternMatch> matches = new ArrayList<>();
+    private final List<PatternMatch> matches = new ArrayList<>();
     private final List<Notice> warnings = new ArrayList<>();
     private final List<Notice> cutProblems = new ArrayList<>();
     /** Null until the source has listed them. */
@@ -196,14 +196,20 @@ private final List<PatternMatch> matches = new ArrayList<>();
 
     private void brokerDone() {
         if (--pendingBrokers == 0) {
- List<String> shares = unsupported.keySet().stream().filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE && mirror.config().syncs().groups().matches(group)).toList();
- if (shares.isEmpty()) { finish(); } else {
-  SourceGroupConfigs.read(source, new Flow(mirror.executor()), shares, Set.of()).thenAccept(found -> {
-   deadLettering.addAll(found.deadLettering());
-   mirror.executor().post(this::finish);
-  });
- }
-}
+            List<String> shares = unsupported.keySet().stream()
+                    .filter(group -> unsupported.get(group) == SourceGroups.Unsupported.SHARE
+                            && mirror.config().syncs().groups().matches(group))
+                    .toList();
+            if (shares.isEmpty()) {
+                finish();
+            } else {
+                SourceGroupConfigs.read(source, new Flow(mirror.executor()), shares, Set.of())
+                        .thenAccept(found -> {
+                            deadLettering.addAll(found.deadLettering());
+                            mirror.executor().post(this::finish);
+                        });
+            }
+        }
     }
 
     private void finish() {
@@ -255,7 +261,13 @@ private final List<PatternMatch> matches = new ArrayList<>();
                 new TreeMap<>(unreachable),
                 Map.copyOf(denied),
                 aclsKnown,
-                Stream.concat(UnsupportedGroups.notices(source.shares().isEnabled() ? Map.of() : unsupported, mirror.config().syncs().groups()).stream(), UnsupportedGroups.deadLetterQueues(deadLettering).stream()).toList(),
+                Stream.concat(
+                                UnsupportedGroups.notices(
+                                        source.shares().isEnabled() ? Map.of() : unsupported,
+                                        mirror.config().syncs().groups())
+                                        .stream(),
+                                UnsupportedGroups.deadLetterQueues(deadLettering).stream())
+                        .toList(),
                 withoutCut));
     }
 

@@ -1,8 +1,8 @@
 package io.kagami.mirror.coordinator.push;
-import io.kagami.mirror.core.group.ShareState;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.Recreation;
@@ -77,7 +77,21 @@ final class DroppedOffsets {
         // A higher offset would skip the other records that this cluster has there.
         wanted.replaceAll((at, old) -> {
             long common = saved.commonOffsets().get(at.partition());
-            return old.offset() > common ? new Committed(common, -1, ShareState.isIn(old.metadata()) ? ShareState.at(common).metadata() : "") : ShareState.isIn(old.metadata()) ? new Committed(old.offset(), -1, ShareState.parse(old.offset(), old.metadata()).below(common).metadata()) : old;
+            return old.offset() > common
+                    ? new Committed(
+                            common,
+                            -1,
+                            ShareState.isIn(old.metadata())
+                                    ? ShareState.at(common).metadata()
+                                    : "")
+                    : ShareState.isIn(old.metadata())
+                            ? new Committed(
+                                    old.offset(),
+                                    -1,
+                                    ShareState.parse(old.offset(), old.metadata())
+                                            .below(common)
+                                            .metadata())
+                            : old;
         });
         return peers.groups()
                 .offsets(group, before.keySet())

@@ -1,5 +1,4 @@
 package io.kagami.mirror.coordinator.push;
-import java.util.function.Supplier;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -27,6 +26,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** Runs one handover: checks its topics, lets {@link HandoverRun} decide for all of them together, and reports. Used on the mirror's loop only. */
@@ -133,7 +133,8 @@ final class HandoverCommand implements Runnable {
                                                     .with("reason", PushPeers.reason(failure))));
                             return null;
                         }))
-                .thenCompose(checked -> refuseUnlessForced(groups::missingAcls)).thenCompose(checked -> refuseUnlessForced(groups::otherTypes))
+                .thenCompose(checked -> refuseUnlessForced(groups::missingAcls))
+                .thenCompose(checked -> refuseUnlessForced(groups::otherTypes))
                 .thenCompose(checked -> refusals.isEmpty()
                         ? new TargetAccess(
                                         peers,
@@ -150,13 +151,17 @@ final class HandoverCommand implements Runnable {
     }
 
     private CompletableFuture<Void> refuseUnlessForced(Supplier<CompletableFuture<Optional<Notice>>> check) {
- return !refusals.isEmpty() ? completedFuture(null) : check.get().thenAccept(found -> {
-  if (found.isPresent() && !force) { throw new Halt(found.get()); }
-  found.ifPresent(operation::warn);
- });
-}
+        return !refusals.isEmpty()
+                ? completedFuture(null)
+                : check.get().thenAccept(found -> {
+                    if (found.isPresent() && !force) {
+                        throw new Halt(found.get());
+                    }
+                    found.ifPresent(operation::warn);
+                });
+    }
 
-private CompletableFuture<Void> checkConfigs(PushedTopic topic) {
+    private CompletableFuture<Void> checkConfigs(PushedTopic topic) {
         return new HandoverRetention(peers, operation, topic)
                 .checkSizes()
                 .thenCompose(fits -> peers.targetOf(topic))

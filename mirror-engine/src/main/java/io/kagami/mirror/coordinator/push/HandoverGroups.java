@@ -1,11 +1,11 @@
 package io.kagami.mirror.coordinator.push;
-import io.kagami.mirror.core.group.ShareState;
 
 import static io.kagami.mirror.coordinator.push.PushPeers.GROUPS_AT_ONCE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
@@ -52,7 +52,8 @@ final class HandoverGroups {
             Set<String> activeOnTarget,
             Set<String> rewound,
             Set<String> changed,
-            Set<String> unchecked, Map<String, Long> repeats) {}
+            Set<String> unchecked,
+            Map<String, Long> repeats) {}
 
     private final PushPeers peers;
     private final MirrorContext mirror;
@@ -82,7 +83,9 @@ final class HandoverGroups {
                         new TreeSet<>(),
                         new TreeSet<>(),
                         new TreeSet<>(),
-                        new TreeSet<>(), new TreeMap<>())); }
+                        new TreeSet<>(),
+                        new TreeMap<>()));
+    }
 
     /** The groups within the mirror's filters. */
     private CompletableFuture<Map<String, Standing>> read() {
@@ -113,19 +116,27 @@ final class HandoverGroups {
     }
 
     /** Names the groups whose offsets the target would refuse because of their type. */
-CompletableFuture<Optional<Notice>> otherTypes() {
- Set<String> refused = new TreeSet<>();
- return peers.flow().retry(PushPeers.RETRY_MS, () -> read().thenCompose(groups -> peers.flow().each(
-    groups.keySet().stream().filter(group -> !groups.get(group).offsets().isEmpty()).toList(), GROUPS_AT_ONCE,
-    group -> target.accepts(group, isShare(groups.get(group))).thenApply(accepts -> accepts || refused.add(group)))))
-  .thenApply(all -> PushResults.naming(StatusCode.HANDOVER_GROUP_TYPES, refused).findAny());
-}
+    CompletableFuture<Optional<Notice>> otherTypes() {
+        Set<String> refused = new TreeSet<>();
+        return peers.flow()
+                .retry(PushPeers.RETRY_MS, () -> read().thenCompose(groups -> peers.flow()
+                        .each(
+                                groups.keySet().stream()
+                                        .filter(group ->
+                                                !groups.get(group).offsets().isEmpty())
+                                        .toList(),
+                                GROUPS_AT_ONCE,
+                                group -> target.accepts(group, isShare(groups.get(group)))
+                                        .thenApply(accepts -> accepts || refused.add(group)))))
+                .thenApply(all -> PushResults.naming(StatusCode.HANDOVER_GROUP_TYPES, refused)
+                        .findAny());
+    }
 
-private static boolean isShare(Standing standing) {
- return standing.offsets().values().stream().anyMatch(own -> ShareState.isIn(own.metadata()));
-}
+    private static boolean isShare(Standing standing) {
+        return standing.offsets().values().stream().anyMatch(own -> ShareState.isIn(own.metadata()));
+    }
 
-/**
+    /**
      * Completes with what keeps the groups from moving. Unless it is forced, nothing is committed while a group has members here, and it fails if
      * an offset changes meanwhile.
      */
@@ -222,19 +233,29 @@ private static boolean isShare(Standing standing) {
         if (offsets.isEmpty()) {
             return completedFuture(offsets);
         }
-        CompletableFuture<Boolean> whole = isShare(standing) ? peers.client().cluster().shares().copiesAcknowledgements(group) : completedFuture(false);
-return target.offsets(group, offsets.keySet()).thenCombine(whole, (onTarget, withRanges) -> { Map<At, Committed> changes = new HashMap<>();
-offsets.keySet().forEach(at -> outcome(at.topic()).repeats().remove(group));
+        CompletableFuture<Boolean> whole = isShare(standing)
+                ? peers.client().cluster().shares().copiesAcknowledgements(group)
+                : completedFuture(false);
+        return target.offsets(group, offsets.keySet()).thenCombine(whole, (onTarget, withRanges) -> {
+            Map<At, Committed> changes = new HashMap<>();
+            offsets.keySet().forEach(at -> outcome(at.topic()).repeats().remove(group));
             offsets.forEach((at, own) -> {
                 GroupPartition key = new GroupPartition(group, at.partition());
                 long found = onTarget.getOrDefault(at, -1L);
                 ShareState state = ShareState.parse(own.offset(), own.metadata());
-boolean replaces = replaces(pushed(at.topic()), key, found, own.offset(), standing.beforeStop().contains(at));
-boolean laterRanges = found == own.offset() && state.isLocalProgress() && !state.ranges().isEmpty();
-if ((replaces || laterRanges) && !withRanges && state.doneCount() > 0) {
- outcome(at.topic()).repeats().merge(group, state.doneCount(), Long::sum);
-}
-if (replaces || (laterRanges && withRanges)) {
+                boolean replaces = replaces(
+                        pushed(at.topic()),
+                        key,
+                        found,
+                        own.offset(),
+                        standing.beforeStop().contains(at));
+                boolean laterRanges = found == own.offset()
+                        && state.isLocalProgress()
+                        && !state.ranges().isEmpty();
+                if ((replaces || laterRanges) && !withRanges && state.doneCount() > 0) {
+                    outcome(at.topic()).repeats().merge(group, state.doneCount(), Long::sum);
+                }
+                if (replaces || (laterRanges && withRanges)) {
                     changes.put(at, own);
                     intended.computeIfAbsent(at.topic(), any -> new HashMap<>())
                             .put(key, new SeenOffset(found, own.offset()));
@@ -345,7 +366,8 @@ if (replaces || (laterRanges && withRanges)) {
                                 StatusCode.HANDOVER_KEEPS_OFFSETS,
                                 outcome(topic).stayed()),
                         PushResults.naming(
-                                StatusCode.HANDOVER_SKIPS_GROUPS, outcome(topic).excluded()), peers.client().cluster().shares().notices(outcome(topic).repeats()).stream())
+                                StatusCode.HANDOVER_SKIPS_GROUPS, outcome(topic).excluded()),
+                        peers.client().cluster().shares().notices(outcome(topic).repeats()).stream())
                 .flatMap(Function.identity())
                 .toList();
     }

@@ -1,6 +1,6 @@
 package io.kagami.mirror.core.group;
-import io.kagami.mirror.core.group.GroupRules.There;
 
+import io.kagami.mirror.core.group.GroupRules.There;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -9,7 +9,6 @@ import java.util.Base64;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
-import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
  * What a share group has done with one partition. It is stored and moved as a committed offset: the start offset, with the rest as its metadata.
@@ -29,7 +28,7 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
     private static final int HAS_LENGTH = 0x80;
     private static final int VARLONG_BYTES_MAX = 10;
 
-    /** The codes are Kafka's; the ordinals are stored. */
+    /** The codes are Kafka's. Half of one is stored. */
     public enum Delivery {
         AVAILABLE(0),
         ACKNOWLEDGED(2),
@@ -115,21 +114,21 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
             return isIn(metadata)
                     ? read(offset, ByteBuffer.wrap(Base64.getDecoder().decode(metadata.substring(PREFIX.length()))))
                     : at(offset);
-        } catch (IllegalArgumentException | BufferUnderflowException | IndexOutOfBoundsException foreign) {
+        } catch (IllegalArgumentException | BufferUnderflowException  foreign) {
             return at(offset);
         }
     }
 
     private static ShareState read(long offset, ByteBuffer in) {
-        if (!in.hasRemaining() || ByteUtils.readVarlong(in) != offset) {
+        if (!in.hasRemaining() || readVarlong(in) != offset) {
             return at(offset);
         }
-        int epoch = ByteUtils.readVarint(in);
+        int epoch = (int) readVarlong(in);
         List<Range> ranges = new ArrayList<>();
         for (long first = offset; in.hasRemaining(); ) {
             int flags = in.get();
-            long last = first + ((flags & HAS_LENGTH) == 0 ? 0 : ByteUtils.readVarlong(in));
-            ranges.add(new Range(first, last, Delivery.values()[(flags >> STATE_SHIFT) & 3], flags & COUNT_MAX));
+            long last = first + ((flags & HAS_LENGTH) == 0 ? 0 : readVarlong(in));
+            ranges.add(new Range(first, last, Delivery.of((byte) (2 * ((flags >> STATE_SHIFT) & 3))), flags & COUNT_MAX));
             first = last + 1;
         }
         return of(offset, ranges, epoch);
@@ -141,31 +140,57 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
             return PREFIX;
         }
         ByteBuffer out = ByteBuffer.allocate((ranges.size() + 2) * (1 + VARLONG_BYTES_MAX));
-        ByteUtils.writeVarlong(startOffset, out);
-        ByteUtils.writeVarint(lastEpoch, out);
+        writeVarlong(startOffset, out);
+        writeVarlong(lastEpoch, out);
         for (Range range : ranges) {
             out.put((byte)
-                    ((range.size() > 1 ? HAS_LENGTH : 0) | (range.state().ordinal() << STATE_SHIFT) | range.count()));
+                    ((range.size() > 1 ? HAS_LENGTH : 0) | ((range.state().code / 2) << STATE_SHIFT) | range.count()));
             if (range.size() > 1) {
-                ByteUtils.writeVarlong(range.size() - 1, out);
+                writeVarlong(range.size() - 1, out);
             }
         }
         return PREFIX + Base64.getEncoder().withoutPadding().encodeToString(Arrays.copyOf(out.array(), out.position()));
     }
 
-    public There toOffset() { return new There(startOffset, -1, metadata()); }
+    /** Zigzag-encoded, as in Kafka's records. */
+    private static void writeVarlong(long value, ByteBuffer out) {
+        long rest = (value << 1) ^ (value >> 63);
+        for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
+            out.put((byte) (rest | 0x80));
+        }
+        out.put((byte) rest);
+    }
 
-/** Whether a leader of this cluster has written it, and not a mirror or an operator. */
-public boolean isLocalProgress() { return lastEpoch >= 0; }
+    private static long readVarlong(ByteBuffer in) {
+        long value = 0;
+        int next = 0x80;
+        for (int shift = 0; (next & 0x80) != 0; shift += 7) {
+            next = in.get();
+            value |= (next & 0x7FL) << shift;
+        }
+        return (value >>> 1) ^ -(value & 1);
+    }
 
-/** This state together with what the group has done on another cluster. */
-public ShareState plus(ShareState other) {
-    if (other.startOffset >= endOffset()) { return other; }
-    ShareState all = with(other.startOffset, other.ranges.stream().filter(Range::isDone).toList());
-    return new ShareState(all.startOffset, all.ranges, lastEpoch);
-}
+    public There toOffset() {
+        return new There(startOffset, -1, metadata());
+    }
 
-/** Nothing from this offset on has been delivered. */
+    /** Whether a leader of this cluster has written it, and not a mirror or an operator. */
+    public boolean isLocalProgress() {
+        return lastEpoch >= 0;
+    }
+
+    /** This state together with what the group has done on another cluster. */
+    public ShareState plus(ShareState other) {
+        if (other.startOffset >= endOffset()) {
+            return other;
+        }
+        ShareState all = with(
+                other.startOffset, other.ranges.stream().filter(Range::isDone).toList());
+        return new ShareState(all.startOffset, all.ranges, lastEpoch);
+    }
+
+    /** Nothing from this offset on has been delivered. */
     public long endOffset() {
         return ranges.isEmpty() ? startOffset : ranges.get(ranges.size() - 1).last() + 1;
     }

@@ -1,7 +1,7 @@
 package io.kagami.mirror.sync.core;
-import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.ShareState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -25,11 +25,14 @@ public record OffsetHistory(List<Entry> entries) {
     }
 
     /** The metadata counts only for a share group, whose acknowledgements it has. */
-public boolean endsWith(There value) {
- return latestOffset() == value.offset() && (!ShareState.isIn(value.metadata()) || value.metadata().equals(entries.get(entries.size() - 1).value().metadata()));
-}
+    public boolean endsWith(There value) {
+        return latestOffset() == value.offset()
+                && (!ShareState.isIn(value.metadata())
+                        || value.metadata()
+                                .equals(entries.get(entries.size() - 1).value().metadata()));
+    }
 
-/** Empty if the offset was first read after that round. */
+    /** Empty if the offset was first read after that round. */
     public Optional<There> at(long round) {
         return entries.stream()
                 .filter(entry -> entry.round() <= round)
@@ -51,7 +54,8 @@ public boolean endsWith(There value) {
         List<Entry> all = new ArrayList<>();
         long from = round;
         for (Entry entry : entries) {
-            if (entry.value().offset() < value.offset() || (entry.value().offset() == value.offset() && ShareState.isIn(value.metadata()))) {
+            if (entry.value().offset() < value.offset()
+                    || (entry.value().offset() == value.offset() && ShareState.isIn(value.metadata()))) {
                 all.add(entry);
             } else {
                 from = Math.min(from, entry.round());

@@ -1,6 +1,4 @@
 package io.kagami.protocol.client.admin;
-import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
-import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.UnsupportedApi;
@@ -15,6 +13,8 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
+import org.apache.kafka.common.message.ShareGroupDescribeRequestData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
 import org.apache.kafka.common.message.StreamsGroupDescribeRequestData;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -43,7 +43,7 @@ public final class GroupCalls {
                 .sendTo(coordinator)
                 .thenCompose(found -> describeDead(coordinator, found, GroupCalls::describeConsumer))
                 .thenCompose(found -> describeDead(coordinator, found, GroupCalls::describeStreams))
-.thenCompose(found -> describeDead(coordinator, found, GroupCalls::describeShare));
+                .thenCompose(found -> describeDead(coordinator, found, GroupCalls::describeShare));
     }
 
     private static CompletableFuture<Map<String, Result<GroupDescription>>> describeDead(
@@ -114,19 +114,24 @@ public final class GroupCalls {
             Results<String, GroupDescription> results = new Results<>(groups);
             response.groups()
                     .forEach(row -> results.add(
-                            row.groupId(),
-                            row.errorCode(),
-                            row.errorMessage(),
-                            () -> GroupDescription.of(row)));
+                            row.groupId(), row.errorCode(), row.errorMessage(), () -> GroupDescription.of(row)));
             return results.toMap();
         });
     }
 
-public static Call<Map<String, Result<GroupDescription>>> describeShare(List<String> groups) {
- return Call.of(new ShareGroupDescribeRequestData().setGroupIds(groups), ShareGroupDescribeResponseData.class, response -> {
-  Results<String, GroupDescription> results = new Results<>(groups);
-  response.groups().forEach(row -> results.add(row.groupId(), row.errorCode(), row.errorMessage(), () -> GroupDescription.of(row)));
-  return results.toMap();
- });
-}
+    public static Call<Map<String, Result<GroupDescription>>> describeShare(List<String> groups) {
+        return Call.of(
+                new ShareGroupDescribeRequestData().setGroupIds(groups),
+                ShareGroupDescribeResponseData.class,
+                response -> {
+                    Results<String, GroupDescription> results = new Results<>(groups);
+                    response.groups()
+                            .forEach(row -> results.add(
+                                    row.groupId(),
+                                    row.errorCode(),
+                                    row.errorMessage(),
+                                    () -> GroupDescription.of(row)));
+                    return results.toMap();
+                });
+    }
 }

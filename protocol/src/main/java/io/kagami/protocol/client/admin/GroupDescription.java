@@ -1,6 +1,4 @@
 package io.kagami.protocol.client.admin;
-import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
-import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 
 import java.nio.ByteBuffer;
 import java.util.HashSet;
@@ -8,6 +6,8 @@ import java.util.Set;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
 import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
+import org.apache.kafka.common.message.ShareGroupDescribeResponseData;
+import org.apache.kafka.common.message.StreamsGroupDescribeResponseData;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
 /**
@@ -15,7 +15,8 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
  *
  * @param topics empty unless the subscriptions are KNOWN
  */
-public record GroupDescription(String state, int members, Subscriptions subscriptions, Set<String> topics, boolean share) {
+public record GroupDescription(
+        String state, int members, Subscriptions subscriptions, Set<String> topics, boolean share) {
     /** The state of a group that does not exist. */
     static final String DEAD = "Dead";
 
@@ -66,24 +67,31 @@ public record GroupDescription(String state, int members, Subscriptions subscrip
     }
 
     static GroupDescription of(ShareGroupDescribeResponseData.DescribedGroup group) {
- Set<String> topics = new HashSet<>();
- group.members().forEach(member -> topics.addAll(member.subscribedTopicNames()));
- return new GroupDescription(group.groupState(), group.members().size(), Subscriptions.KNOWN, topics, true);
-}
+        Set<String> topics = new HashSet<>();
+        group.members().forEach(member -> topics.addAll(member.subscribedTopicNames()));
+        return new GroupDescription(group.groupState(), group.members().size(), Subscriptions.KNOWN, topics, true);
+    }
 
-/** A group shows no topology until its topics exist. */
-static GroupDescription of(StreamsGroupDescribeResponseData.DescribedGroup group) {
- GroupDescription described = opaque(group.groupState(), group.members().size());
- if (group.topology() == null || group.topology().subtopologies() == null) { return described; }
- Set<String> topics = new HashSet<>();
- for (var subtopology : group.topology().subtopologies()) {
-  topics.addAll(subtopology.sourceTopics());
-  subtopology.repartitionSourceTopics().forEach(topic -> topics.add(topic.name())); } return topics.isEmpty() ? described : described.with(Subscriptions.KNOWN, topics);
-}
+    /** A group shows no topology until its topics exist. */
+    static GroupDescription of(StreamsGroupDescribeResponseData.DescribedGroup group) {
+        GroupDescription described = opaque(group.groupState(), group.members().size());
+        if (group.topology() == null || group.topology().subtopologies() == null) {
+            return described;
+        }
+        Set<String> topics = new HashSet<>();
+        for (var subtopology : group.topology().subtopologies()) {
+            topics.addAll(subtopology.sourceTopics());
+            subtopology.repartitionSourceTopics().forEach(topic -> topics.add(topic.name()));
+        }
+        return topics.isEmpty() ? described : described.with(Subscriptions.KNOWN, topics);
+    }
 
-public boolean exists() { return !state.equals(DEAD); }
+    public boolean exists() {
+        return !state.equals(DEAD);
+    }
 
-static GroupDescription opaque(String state, int members) { return new GroupDescription(state, members, Subscriptions.OPAQUE, Set.of(), false);
+    static GroupDescription opaque(String state, int members) {
+        return new GroupDescription(state, members, Subscriptions.OPAQUE, Set.of(), false);
     }
 
     private GroupDescription with(Subscriptions shown, Set<String> subscribed) {

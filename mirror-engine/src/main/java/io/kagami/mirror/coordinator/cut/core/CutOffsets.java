@@ -1,8 +1,8 @@
 package io.kagami.mirror.coordinator.cut.core;
-import io.kagami.mirror.core.group.ShareState;
 
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.LocalGroups.At;
 import java.util.ArrayList;
@@ -180,8 +180,13 @@ final class CutOffsets {
         int partition = write.key().at().partition();
         pending.remove(write.key());
         // The offsets of share groups have no place in the log, and arrive in order.
-boolean newShareOffset = write.value() != null && ShareState.isIn(write.value().metadata()) && offsets.containsKey(partition) && !write.value().equals(offsets.get(partition).value());
-if (!offsets.containsKey(partition) || offsets.get(partition).logOffset() < write.logOffset() || newShareOffset) {
+        boolean newShareOffset = write.value() != null
+                && ShareState.isIn(write.value().metadata())
+                && offsets.containsKey(partition)
+                && !write.value().equals(offsets.get(partition).value());
+        if (!offsets.containsKey(partition)
+                || offsets.get(partition).logOffset() < write.logOffset()
+                || newShareOffset) {
             size -= sizeOf(offsets.get(partition));
             size += sizeOf(offsets.compute(partition, (any, earlier) -> write.value() == null ? null : write));
             onChanged(row);

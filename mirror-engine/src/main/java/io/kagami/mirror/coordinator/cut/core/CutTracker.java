@@ -86,11 +86,11 @@ public final class CutTracker {
     }
 
     /** They count as plain commits. */
-public void onShareOffsets(String group, Map<At, There> read) {
- read.forEach((at, value) -> offsets.onPlain(new CutOffsets.Write(new CutOffsets.Key(group, at), value, -1)));
-}
+    public void onShareOffsets(String group, Map<At, There> read) {
+        read.forEach((at, value) -> offsets.onPlain(new CutOffsets.Write(new CutOffsets.Key(group, at), value, -1)));
+    }
 
-/** The groups for {@link #onRefetched}: those with pending offsets, and transactional ones that may have been hidden from {@link #onFetched}. */
+    /** The groups for {@link #onRefetched}: those with pending offsets, and transactional ones that may have been hidden from {@link #onFetched}. */
     public Set<String> unfetchedGroups() {
         return offsets.unfetched();
     }

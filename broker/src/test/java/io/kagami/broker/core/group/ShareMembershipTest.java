@@ -1,0 +1,113 @@
+package io.kagami.broker.core.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.broker.core.group.GroupRecord.Commit;
+import io.kagami.broker.core.group.GroupRecord.Offset;
+import io.kagami.broker.core.group.ShareOffsets.Exchange;
+import io.kagami.broker.core.group.ShareOffsets.Exchanged;
+import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Committed;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
+import org.apache.kafka.common.protocol.Errors;
+import org.junit.jupiter.api.Test;
+
+class ShareMembershipTest {
+    private static final At AT = new At("t", 0);
+
+    private final ShardDriver driver = StreamsRequests.driver();
+
+    ShareMembershipTest() {
+        driver.createTopic("t", 3);
+    }
+
+    private ShareGroupHeartbeatResponseData beat(String memberId, int epoch) {
+        ShareGroupHeartbeatRequestData request = new ShareGroupHeartbeatRequestData()
+                .setGroupId("g")
+                .setMemberId(memberId)
+                .setMemberEpoch(epoch)
+                .setSubscribedTopicNames(List.of("t"));
+        return driver.ask(
+                ShareGroupHeartbeatResponseData.class,
+                (shard, token, nowMs) -> shard.onShareHeartbeat(token, request, "client", "/127.0.0.1", nowMs));
+    }
+
+    private List<List<Integer>> assignments() {
+        return driver.shard.describeShareGroup("g").members().stream()
+                .map(member -> member.assignment().topicPartitions().get(0).partitions())
+                .toList();
+    }
+
+    private static Committed startAt(long offset) {
+        return new Committed(offset, -1, ShareState.at(offset).metadata());
+    }
+
+    private Map<At, ShareOffsets.Held> exchange(Committed expected, Committed next) {
+        return driver.ask(Exchanged.class, (shard, token, nowMs) -> shard.shareOffsets()
+                        .exchange(token, "g", List.of(new Exchange(AT, expected, next)), nowMs))
+                .held();
+    }
+
+    @Test
+    void membersSharePartitionsOnlyWhereTheyOutnumberThem() {
+        List.of("a", "b").forEach(member -> beat(member, 0));
+        assertThat(assignments()).containsExactly(List.of(0, 2), List.of(1));
+
+        List.of("c", "d").forEach(member -> beat(member, 0));
+        assertThat(assignments()).containsExactly(List.of(0), List.of(1), List.of(2), List.of(0));
+    }
+
+    @Test
+    void aMemberSurvivesARestartButNotItsSessionTimeout() {
+        beat("a", 0);
+        int epoch = beat("b", 0).memberEpoch();
+        driver.restart();
+        driver.advance(44_000);
+        assertThat(beat("b", epoch).errorCode()).isZero();
+
+        driver.advance(1_000);
+        assertThat(assignments()).containsExactly(List.of(0, 1, 2));
+        assertThat(beat("a", epoch).errorCode()).isEqualTo(Errors.UNKNOWN_MEMBER_ID.code());
+    }
+
+    @Test
+    void aLeaderDoesNotUndoAResetAndAnOffsetNeverExpires() {
+        beat("a", 0);
+        assertThat(exchange(null, startAt(5)).get(AT).current()).isEqualTo(startAt(5));
+        beat("a", -1);
+        driver.ask(ShareOffsets.Result.class, (shard, token, nowMs) -> shard.shareOffsets()
+                .alter(token, "g", Map.of(AT, ShareState.at(2)), nowMs));
+        driver.advance(Duration.ofDays(365).toMillis());
+        driver.carryOut(
+                driver.shard.onExpiry("g", (group, topic, partition) -> OffsetRetention.NO_DELAY, driver.nowMs));
+
+        assertThat(exchange(startAt(5), startAt(9)).get(AT).current()).isEqualTo(startAt(2));
+    }
+
+    @Test
+    void aFullCoordinatorStoresNoNewStateAndTakesNoMember() {
+        beat("a", 0);
+        driver.allowance = (bytes, existing) -> false;
+
+        assertThat(exchange(null, startAt(5))).isEmpty();
+        assertThat(beat("b", 0).errorCode()).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE.code());
+    }
+
+    @Test
+    void aLaterGroupKeepsTheIdOfAnAdoptedShareGroup() {
+        beat("a", 0);
+        driver.carryOut(new Outcome.Builder("g", driver.nowMs)
+                .append(new Offset("g", "t", 0, new Commit(7, -1, "", driver.nowMs, -1)))
+                .build());
+        driver.restart();
+
+        assertThat(driver.committed("g").committedOffset()).isEqualTo(7);
+        assertThat(driver.shard.list()).singleElement().matches(group -> group.groupType()
+                .equals("classic"));
+    }
+}
