@@ -123,11 +123,10 @@ public final class LedShareGroup {
             partitions.remove(key(partition)).close();
         }
         CoordinatorMemory.Share memory = leader.memory().newShare();
-        if (!memory.grants(SharePartition.BYTES, true)) {
+        if (!memory.grants(SharePartition.idleBytes(groupId), false)) {
             return null;
         }
-        SharePartition opened =
-                new SharePartition(partition, partition.tenure(), memory, callback -> callbacks.add(callback));
+        SharePartition opened = new SharePartition(groupId, partition, memory, callback -> callbacks.add(callback));
         partitions.put(key(partition), opened);
         return opened;
     }

@@ -27,8 +27,7 @@ import org.apache.kafka.common.protocol.Errors;
  * acknowledgement is confirmed when the coordinator has caught up with it. Guarded by the lock of its {@link LedShareGroup}; it never reads the disk.
  */
 final class SharePartition {
-    /** The heap of an idle one. */
-    static final int BYTES = 1 << 10;
+    private static final int BYTES = 1 << 10;
 
     /** A fetch has the stored state read again after this time, because an operator or a mirror may have changed it. */
     private static final long CHECK_MS = 5_000;
@@ -38,6 +37,7 @@ final class SharePartition {
 
     private final Partition partition;
     private final int tenure;
+    private final long idleBytes;
     private final CoordinatorMemory.Share memory;
 
     /** Runs a callback after the lock is released. */
@@ -70,11 +70,16 @@ final class SharePartition {
     private long checkedMs;
     private long usedMs;
 
-    SharePartition(Partition partition, int tenure, CoordinatorMemory.Share memory, Consumer<Runnable> later) {
+    SharePartition(String groupId, Partition partition, CoordinatorMemory.Share memory, Consumer<Runnable> later) {
+        this.idleBytes = idleBytes(groupId);
         this.partition = partition;
-        this.tenure = tenure;
+        this.tenure = partition.tenure();
         this.memory = memory;
         this.later = later;
+    }
+
+    static long idleBytes(String groupId) {
+        return BYTES + 2L * groupId.length();
     }
 
     Partition partition() {
@@ -193,7 +198,7 @@ final class SharePartition {
         memory.settle(
                 closed
                         ? 0
-                        : BYTES
+                        : idleBytes
                                 + (window == null ? 0 : window.bytes())
                                 + (stored == null ? 0 : 2L * stored.metadata().length()),
                 0);

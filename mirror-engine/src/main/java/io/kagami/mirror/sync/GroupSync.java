@@ -150,7 +150,6 @@ final class GroupSync {
     /** Requires that the store is loaded. */
     void load() {
         synced.load();
-
         refused.load();
     }
 

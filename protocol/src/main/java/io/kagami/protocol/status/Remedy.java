@@ -99,7 +99,8 @@ public enum Remedy {
     CHECK_UPSTREAM("Run `kagami mirrors check ...` on each upstream mirror, and drain a chain from its origin onwards"),
     FINISH_GROUP_UPGRADE("Upgrade the remaining nodes before these applications move"),
     COPY_ACKNOWLEDGEMENTS(
-            "To avoid the repeats, set groups.share.acknowledgements=true and grant the mirror's principal CLUSTER_ACTION on the other cluster"),
+            "Set groups.share.acknowledgements=true and grant CLUSTER_ACTION on the other cluster. Where a group has acknowledged nothing yet, set its start offset there"),
+    ALLOW_CLUSTER_ACTION("Grant it there, or set groups.share.acknowledgements=false"),
     WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
     FREE_GROUP_IDS(
             "Delete those groups on the target or enable share groups there, or add the groups to groups.exclude"),

@@ -263,11 +263,11 @@ public enum StatusCode {
             Remedy.FINISH_GROUP_UPGRADE),
     STREAMS_GROUPS("streams groups are not served until all nodes are upgraded: {groups}", Remedy.FINISH_GROUP_UPGRADE),
     SHARE_REPEATS(
-            "only the start offsets of these share groups move, so they get up to {records} records that they have passed already: {groups}",
+            "these share groups get up to {records} records that they have passed already: {groups}",
             Remedy.COPY_ACKNOWLEDGEMENTS),
     SHARE_STATE_DENIED(
             "the acknowledgements of share groups are not copied, because the mirror's principal lacks CLUSTER_ACTION on the other cluster",
-            Remedy.COPY_ACKNOWLEDGEMENTS),
+            Remedy.ALLOW_CLUSTER_ACTION),
     DEAD_LETTER_QUEUES(
             "these share groups have a dead-letter queue, to which the destination does not write: {groups}",
             Remedy.WRITE_DEAD_LETTERS),

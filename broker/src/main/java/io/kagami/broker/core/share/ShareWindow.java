@@ -94,15 +94,15 @@ public final class ShareWindow {
     public long nextOffset(ShareRules rules) {
         for (Span span : spans.values()) {
             if (span.isFree()) {
-                return span.first();
+                return admits(span.first(), rules) ? span.first() : FULL;
             }
         }
         return admits(end, rules) ? end : FULL;
     }
 
-    /** Whether the offset is in the window, or is the next one and has room. */
+    /** Whether the offset is in the part of the window that can be stored, or is the next one and has room. */
     public boolean admits(long offset, ShareRules rules) {
-        return offset < end || (offset == end && end - start < rules.locksMax());
+        return offset <= end && offset - start < (offset < end ? ShareState.SPAN_MAX : rules.locksMax());
     }
 
     /** Archives offsets that have no record for the group, unless they are locked. The window must admit the first. */
@@ -112,9 +112,10 @@ public final class ShareWindow {
     }
 
     /** Locks the available offsets of one batch. The window must admit the first. */
-    public void acquire(long first, long last, Acquisition into, ShareRules rules) {
+    public void acquire(long first, long batchLast, Acquisition into, ShareRules rules) {
+        long last = Math.min(batchLast, start + ShareState.SPAN_MAX - 1);
         if (admits(end, rules)) {
-            extend(Math.min(last, start + (into.strict ? rules.locksMax() : ShareState.SPAN_MAX) - 1));
+            extend(into.strict ? Math.min(last, start + rules.locksMax() - 1) : last);
         }
         for (Span span : overlapping(first, last)) {
             if (!span.isFree()) {
@@ -200,7 +201,7 @@ public final class ShareWindow {
     }
 
     private List<Span> overlapping(long first, long last) {
-        return spans.isEmpty() || last < start || first >= end
+        return spans.isEmpty() || last < Math.max(first, start) || first >= end
                 ? List.of()
                 : List.copyOf(spans.subMap(spans.floorKey(Math.max(first, start)), true, last, true)
                         .values());

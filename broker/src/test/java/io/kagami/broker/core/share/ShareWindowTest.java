@@ -100,6 +100,17 @@ class ShareWindowTest {
     }
 
     @Test
+    void aStoredRangeIsLockedOnlyAsFarAsItsStateCanBeStored() {
+        ShareWindow loaded =
+                new ShareWindow(ShareState.of(0, List.of(new Range(0, 99_999, Delivery.AVAILABLE, 1)), -1));
+        Acquisition into = new Acquisition("a", 0, 500, false);
+        loaded.acquire(0, 99_999, into, RULES);
+
+        assertThat(into.count()).isEqualTo(ShareState.SPAN_MAX);
+        assertThat(loaded.nextOffset(RULES)).isEqualTo(ShareWindow.FULL);
+    }
+
+    @Test
     void aRenewedLockOutlastsTheOthers() {
         acquire("a", 0, 1);
         acknowledge("a", 1, 1, Acknowledgement.Type.RENEW);

@@ -114,7 +114,7 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
             return isIn(metadata)
                     ? read(offset, ByteBuffer.wrap(Base64.getDecoder().decode(metadata.substring(PREFIX.length()))))
                     : at(offset);
-        } catch (IllegalArgumentException | BufferUnderflowException  foreign) {
+        } catch (IllegalArgumentException | BufferUnderflowException foreign) {
             return at(offset);
         }
     }
@@ -128,7 +128,8 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
         for (long first = offset; in.hasRemaining(); ) {
             int flags = in.get();
             long last = first + ((flags & HAS_LENGTH) == 0 ? 0 : readVarlong(in));
-            ranges.add(new Range(first, last, Delivery.of((byte) (2 * ((flags >> STATE_SHIFT) & 3))), flags & COUNT_MAX));
+            ranges.add(
+                    new Range(first, last, Delivery.of((byte) (2 * ((flags >> STATE_SHIFT) & 3))), flags & COUNT_MAX));
             first = last + 1;
         }
         return of(offset, ranges, epoch);

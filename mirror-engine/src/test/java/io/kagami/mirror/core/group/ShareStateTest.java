@@ -43,7 +43,7 @@ class ShareStateTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"", "other", "kagami.share:!", "kagami.share:UA",  "kagami.share:UA6h"})
+    @ValueSource(strings = {"", "other", "kagami.share:!", "kagami.share:UA", "kagami.share:UA6h"})
     void otherMetadataYieldsOnlyTheOffset(String metadata) {
         assertThat(ShareState.parse(40, metadata)).isEqualTo(ShareState.at(40));
     }
