@@ -2,48 +2,76 @@ package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Deque;
 import java.util.List;
 import java.util.Map;
-import java.util.NavigableMap;
-import java.util.Set;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 
-/** Deals out each topic's partitions and subscribers in turn until all of both are taken, so members share partitions only where they outnumber them. */
+/**
+ * Spreads each topic's partitions evenly over its subscribers, which share a partition only where they outnumber them. The result depends only on the
+ * members' order, and a member at its end moves no partition but those that it takes. That matters because Kafka's Java client 4.3 can drop the
+ * acknowledgements of a partition that they lose, which then waits for the lock timeout.
+ */
 final class ShareAssignment {
     private ShareAssignment() {}
 
     /** One member's partitions, in the order of the topic names. */
     static Map<TopicImage, List<Integer>> of(
-            String memberId, NavigableMap<String, Subscription> members, Map<String, TopicImage> topics) {
+            String memberId, List<String> order, Map<String, Subscription> members, Map<String, TopicImage> topics) {
         Map<TopicImage, List<Integer>> assignment = new TreeMap<>(Comparator.comparing(TopicImage::name));
-        Set<String> own = members.get(memberId).topics();
-        // Each topic continues with the member after the last one of the previous topic.
-        long dealt = 0;
-        for (String name : ShareGroup.topicsOf(members.values())) {
+        for (String name : members.get(memberId).topics()) {
             TopicImage topic = topics.get(name);
-            if (topic == null) {
-                continue;
+            if (topic != null) {
+                List<String> subscribers = order.stream()
+                        .filter(each -> members.get(each).topics().contains(name))
+                        .toList();
+                assignment.put(
+                        topic,
+                        partitions(
+                                subscribers.indexOf(memberId),
+                                subscribers.size(),
+                                topic.partitions(),
+                                name.hashCode()));
             }
-            int subscribers = subscribers(members, name);
-            int turns = Math.max(subscribers, topic.partitions());
-            if (own.contains(name)) {
-                List<Integer> partitions = new ArrayList<>();
-                int rank = subscribers(members.headMap(memberId), name);
-                for (int turn = Math.floorMod(rank - dealt, subscribers); turn < turns; turn += subscribers) {
-                    partitions.add(turn % topic.partitions());
-                }
-                assignment.put(topic, partitions);
-            }
-            dealt += turns;
         }
         return assignment;
     }
 
-    private static int subscribers(Map<String, Subscription> members, String topic) {
-        return (int) members.values().stream()
-                .filter(member -> member.topics().contains(topic))
-                .count();
+    /**
+     * Lets the subscribers join one by one, each taking its share from those with the most.
+     *
+     * @param seed decides who gets the remainder, so that it is not the same member in every topic
+     */
+    static List<Integer> partitions(int rank, int subscribers, int partitions, int seed) {
+        if (rank >= partitions) {
+            return List.of(Math.floorMod((long) rank + seed, partitions));
+        }
+        List<Deque<Integer>> owned = new ArrayList<>();
+        owned.add(new ArrayDeque<>(IntStream.range(0, partitions).boxed().toList()));
+        SplittableRandom random = new SplittableRandom(seed);
+        for (int givers = 1; givers < Math.min(subscribers, partitions); givers++) {
+            int left = partitions - (partitions + random.nextInt(givers + 1)) / (givers + 1);
+            int extra = left % givers;
+            int first = random.nextInt(givers);
+            Deque<Integer> taken = new ArrayDeque<>();
+            for (int turn = 0; turn < givers; turn++) {
+                Deque<Integer> giver = owned.get((first + turn) % givers);
+                int keeps = left / givers;
+                if (extra > 0 && giver.size() > keeps) {
+                    keeps++;
+                    extra--;
+                }
+                while (giver.size() > keeps) {
+                    taken.add(giver.removeLast());
+                }
+            }
+            owned.add(taken);
+        }
+        return owned.get(rank).stream().sorted().toList();
     }
 }

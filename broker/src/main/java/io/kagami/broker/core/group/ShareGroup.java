@@ -2,14 +2,19 @@ package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.ConsumerGroupRecord.GroupEpoch;
 import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 
 /** The members of a share group. Its progress in each partition is a committed offset: see {@link io.kagami.mirror.core.group.ShareState}. */
 final class ShareGroup implements Subscribers {
@@ -19,6 +24,11 @@ final class ShareGroup implements Subscribers {
     private final String groupId;
     private final NavigableMap<String, Subscription> members = new TreeMap<>();
     private final Map<String, Told> told = new HashMap<>();
+
+    /** By arrival, except that the last takes the place of one that leaves. Compaction can change it, so a load resends the assignments. */
+    private final List<String> order = new ArrayList<>();
+
+    private final Set<String> resend = new HashSet<>();
 
     /** Null unless the log has it. */
     private GroupEpoch epoch;
@@ -38,8 +48,13 @@ final class ShareGroup implements Subscribers {
                     row.value() == null ? members.remove(row.memberId()) : members.put(row.memberId(), row.value());
             bytes += Footprint.subscription(row.memberId(), row.value())
                     - Footprint.subscription(row.memberId(), before);
-            if (row.value() == null) {
+            if (row.value() == null && before != null) {
                 told.remove(row.memberId());
+                resend.remove(row.memberId());
+                order.set(order.indexOf(row.memberId()), order.get(order.size() - 1));
+                order.remove(order.size() - 1);
+            } else if (row.value() != null && before == null) {
+                order.add(row.memberId());
             }
         }
     }
@@ -63,6 +78,22 @@ final class ShareGroup implements Subscribers {
 
     NavigableMap<String, Subscription> members() {
         return Collections.unmodifiableNavigableMap(members);
+    }
+
+    /** The members, with this one last if it is new. */
+    List<String> orderWith(String memberId) {
+        return members.containsKey(memberId)
+                ? Collections.unmodifiableList(order)
+                : Stream.concat(order.stream(), Stream.of(memberId)).toList();
+    }
+
+    void resendAssignments() {
+        resend.addAll(order);
+    }
+
+    /** True once after {@link #resendAssignments}. */
+    boolean takeResend(String memberId) {
+        return resend.remove(memberId);
     }
 
     /** Null if this coordinator has not responded to the member yet. */

@@ -77,6 +77,7 @@ final class ShareGroups {
     /** Members have one session timeout to be heard of. */
     void onLoaded(long nowMs) {
         groups.keySet().forEach(groupId -> watchMembers(groupId, nowMs));
+        groups.values().forEach(ShareGroup::resendAssignments);
     }
 
     void watchMembers(String groupId, long nowMs) {
@@ -215,9 +216,11 @@ final class ShareGroups {
                         running && admissions.admittedBy(group.groupId()).isEmpty()
                                 ? intervalMs
                                 : Math.min(intervalMs, ConsumerRules.FORWARDED_HEARTBEAT_MS));
-        if (request.memberEpoch() != epoch.epoch() || request.subscribedTopicNames() != null) {
+        if (group.takeResend(memberId)
+                || request.memberEpoch() != epoch.epoch()
+                || request.subscribedTopicNames() != null) {
             reply.setAssignment(new ShareGroupHeartbeatResponseData.Assignment());
-            assignment(running, memberId, members).forEach((topic, partitions) -> reply.assignment()
+            assignment(running, group, memberId, members).forEach((topic, partitions) -> reply.assignment()
                     .topicPartitions()
                     .add(new ShareGroupHeartbeatResponseData.TopicPartitions()
                             .setTopicId(topic.id())
@@ -226,8 +229,14 @@ final class ShareGroups {
     }
 
     private Map<TopicImage, List<Integer>> assignment(
-            boolean running, String memberId, NavigableMap<String, Subscription> members) {
-        return running ? ShareAssignment.of(memberId, members, rules.image().topics()) : Map.of();
+            boolean running, ShareGroup group, String memberId, NavigableMap<String, Subscription> members) {
+        return running
+                ? ShareAssignment.of(
+                        memberId,
+                        group.orderWith(memberId),
+                        members,
+                        rules.image().topics())
+                : Map.of();
     }
 
     private void checkRoom(ShareGroup group, String memberId, Subscription before, Subscription next) {
@@ -305,7 +314,7 @@ final class ShareGroups {
                 .setClientId(member.clientId())
                 .setClientHost(member.clientHost())
                 .setSubscribedTopicNames(List.copyOf(member.topics()));
-        assignment(group.isRunning(), memberId, group.members()).forEach((topic, partitions) -> described
+        assignment(group.isRunning(), group, memberId, group.members()).forEach((topic, partitions) -> described
                 .assignment()
                 .topicPartitions()
                 .add(new ShareGroupDescribeResponseData.TopicPartitions()

@@ -27,11 +27,14 @@ class ShareMembershipTest {
     }
 
     private ShareGroupHeartbeatResponseData beat(String memberId, int epoch) {
-        ShareGroupHeartbeatRequestData request = new ShareGroupHeartbeatRequestData()
+        return send(new ShareGroupHeartbeatRequestData()
                 .setGroupId("g")
                 .setMemberId(memberId)
                 .setMemberEpoch(epoch)
-                .setSubscribedTopicNames(List.of("t"));
+                .setSubscribedTopicNames(List.of("t")));
+    }
+
+    private ShareGroupHeartbeatResponseData send(ShareGroupHeartbeatRequestData request) {
         return driver.ask(
                 ShareGroupHeartbeatResponseData.class,
                 (shard, token, nowMs) -> shard.onShareHeartbeat(token, request, "client", "/127.0.0.1", nowMs));
@@ -54,12 +57,25 @@ class ShareMembershipTest {
     }
 
     @Test
-    void membersSharePartitionsOnlyWhereTheyOutnumberThem() {
-        List.of("a", "b").forEach(member -> beat(member, 0));
-        assertThat(assignments()).containsExactly(List.of(0, 2), List.of(1));
+    void onlyTheLastMemberMovesWhenAnotherLeaves() {
+        List.of("d", "c", "b", "a").forEach(member -> beat(member, 0));
+        List<List<Integer>> before = assignments();
+        beat("c", -1);
 
-        List.of("c", "d").forEach(member -> beat(member, 0));
-        assertThat(assignments()).containsExactly(List.of(0), List.of(1), List.of(2), List.of(0));
+        assertThat(assignments()).containsExactly(before.get(2), before.get(1), before.get(3));
+    }
+
+    @Test
+    void aNewCoordinatorSendsEachAssignmentOnce() {
+        ShareGroupHeartbeatRequestData plain = new ShareGroupHeartbeatRequestData()
+                .setGroupId("g")
+                .setMemberId("a")
+                .setMemberEpoch(beat("a", 0).memberEpoch());
+        assertThat(send(plain).assignment()).isNull();
+        driver.restart();
+
+        assertThat(send(plain).assignment().topicPartitions()).hasSize(1);
+        assertThat(send(plain).assignment()).isNull();
     }
 
     @Test
