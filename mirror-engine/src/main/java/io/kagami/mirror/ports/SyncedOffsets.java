@@ -19,6 +19,7 @@ public interface SyncedOffsets {
         private static final int SHARE_REPEATS = -1;
         private static final int GONE_TIME = -2;
         private static final int REFUSAL = -3;
+        private static final int DEAD_LETTERS = -4;
         private static final int FIRST_WRITE_BACK = -16;
 
         /** Of no partition: how many records of the topic a share group would get again. Format 7 has a group's type here. */
@@ -46,6 +47,15 @@ public interface SyncedOffsets {
 
         public boolean isRefusal() {
             return partition == REFUSAL;
+        }
+
+        /** Of no partition: the group has a dead-letter queue on the source. It is stored from format 8. */
+        public Key deadLetters() {
+            return new Key(group, topicId, DEAD_LETTERS);
+        }
+
+        public boolean isDeadLetters() {
+            return partition == DEAD_LETTERS;
         }
 
         /** What the mirror has last committed on the source for this offset. It is stored from format 8. */

@@ -2,10 +2,10 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroupConfigs;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceGroupConfigs;
 import io.kagami.protocol.Printable;
@@ -13,6 +13,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +46,6 @@ final class GroupConfigSync {
     private final Set<String> requested = new HashSet<>();
 
     private final Set<String> denied = new TreeSet<>();
-    private final Set<String> deadLettering = new HashSet<>();
     private final Map<String, String> failures = new TreeMap<>();
     private final Map<String, String> sourceDefaults = new TreeMap<>();
     private long nextIntervalMs = Long.MIN_VALUE;
@@ -114,8 +114,6 @@ final class GroupConfigSync {
     private CompletableFuture<?> sync() {
         Set<String> groups = groupsOf(topics(topic -> topic.role().isFetched()), this::isSelected);
         denied.retainAll(groups);
-        deadLettering.retainAll(
-                groupsOf(deadLettering.isEmpty() ? List.of() : mirror.topicNames(), deadLettering::contains));
         failures.keySet().retainAll(groups);
         groups.removeIf(group -> requested.contains(group) && !failures.containsKey(group));
         requested.addAll(groups);
@@ -124,8 +122,6 @@ final class GroupConfigSync {
                 .thenCompose(found -> {
                     denied.removeAll(groups);
                     denied.addAll(found.denied());
-                    deadLettering.removeAll(found.overrides().keySet());
-                    deadLettering.addAll(found.deadLettering());
                     failures.keySet().removeAll(groups);
                     failures.putAll(found.failures());
                     sourceDefaults.putAll(found.defaults());
@@ -133,8 +129,35 @@ final class GroupConfigSync {
                     List<String> changed = wanted.keySet().stream()
                             .filter(group -> !local().get(group).synced().equals(wanted.get(group)))
                             .toList();
-                    return flow.each(changed, WRITES_IN_FLIGHT, group -> store(group, wanted.get(group)));
+                    return flow.each(changed, WRITES_IN_FLIGHT, group -> store(group, wanted.get(group)))
+                            .thenCompose(stored -> markDeadLetters(wanted.keySet(), found.deadLettering()));
                 });
+    }
+
+    /** The marks are stored, so that a failover names these groups without the source. */
+    private CompletableFuture<Void> markDeadLetters(Set<String> read, Set<String> withQueue) {
+        if (read.isEmpty() || !mirror.cluster().hasFormat8()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Map<SyncedOffsets.Key, Long> marks = new HashMap<>();
+        Set<SyncedOffsets.Key> obsolete = new HashSet<>();
+        synced.forEachPresent(topics(topic -> topic.role().isFetched()), key -> {
+            if (withQueue.contains(key.group())) {
+                marks.put(key.deadLetters(), 0L);
+            } else if (hasDeadLetters(key) && read.contains(key.group())) {
+                obsolete.add(key.deadLetters());
+            }
+        });
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        synced.put(
+                marks,
+                done::completeExceptionally,
+                () -> synced.remove(obsolete, done::completeExceptionally, () -> done.complete(null)));
+        return done;
+    }
+
+    private boolean hasDeadLetters(SyncedOffsets.Key offset) {
+        return mirror.synced().last(mirror.name(), offset.deadLetters()).isPresent();
     }
 
     private CompletableFuture<Void> store(String group, Map<String, String> values) {
@@ -196,9 +219,13 @@ final class GroupConfigSync {
     }
 
     List<Notice> deadLetterQueues(Collection<String> topics) {
-        return deadLettering.isEmpty()
-                ? List.of()
-                : UnsupportedGroups.deadLetterQueues(groupsOf(topics, deadLettering::contains));
+        Set<String> groups = new HashSet<>();
+        synced.forEachPresent(topics, key -> {
+            if (hasDeadLetters(key) && isSelected(key.group())) {
+                groups.add(key.group());
+            }
+        });
+        return UnsupportedGroups.deadLetterQueues(groups);
     }
 
     /** One notice for all groups whose configs the mirror's principal may not read. */
@@ -251,16 +278,7 @@ final class GroupConfigSync {
 
     /** The groups that had an offset for one of the topics when the source was last read. */
     private Set<String> groupsOf(Collection<String> topics, Predicate<String> filter) {
-        Set<String> groups = new HashSet<>();
-        for (String name : topics) {
-            mirror.cluster()
-                    .topic(name)
-                    .ifPresent(topic -> synced.forEach(topic.topicId(), (key, offset) -> {
-                        if (offset.state() != State.GONE) {
-                            groups.add(key.group());
-                        }
-                    }));
-        }
+        Set<String> groups = synced.groupsOf(topics);
         groups.removeIf(filter.negate());
         return new TreeSet<>(groups);
     }

@@ -91,7 +91,7 @@ final class OffsetExpiry {
         return mirror.synced().last(mirror.name(), offset.goneTime()).orElse(Long.MAX_VALUE);
     }
 
-    /** The times that no offset needs any more, and the types and write-back marks of groups that no longer exist. */
+    /** The times that no offset needs any more, and the other notes about groups that no longer exist. */
     private List<SyncedOffsets.Key> obsoleteNotes() {
         List<SyncedOffsets.Key> keys = mirror.synced().groupKeys(mirror.name());
         Set<SyncedOffsets.Key> needed = keys.stream()
@@ -106,7 +106,7 @@ final class OffsetExpiry {
                 .filter(key -> key.isShareRepeats()
                         ? !ShareSync.hasRepeats(mirror, key) || !groups.contains(key.group())
                         : (key.isGoneTime() && !needed.contains(key))
-                                || (key.isWriteBack() && !groups.contains(key.group())))
+                                || ((key.isWriteBack() || key.isDeadLetters()) && !groups.contains(key.group())))
                 .toList();
     }
 

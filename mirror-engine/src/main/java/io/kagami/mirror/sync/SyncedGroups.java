@@ -145,13 +145,18 @@ final class SyncedGroups {
     /** The groups that had an offset for any of the topics when the source was last read. */
     Set<String> groupsOf(Collection<String> names) {
         Set<String> groups = new HashSet<>();
+        forEachPresent(names, key -> groups.add(key.group()));
+        return groups;
+    }
+
+    /** The offsets of these topics that the source had when it was last read. */
+    void forEachPresent(Collection<String> names, Consumer<SyncedOffsets.Key> action) {
         names.stream()
                 .flatMap(name -> mirror.cluster().topic(name).stream())
                 .forEach(topic -> forEach(topic.topicId(), (key, last) -> {
                     if (last.state() != SyncedOffset.State.GONE) {
-                        groups.add(key.group());
+                        action.accept(key);
                     }
                 }));
-        return groups;
     }
 }

@@ -292,6 +292,11 @@ class ReadinessTest {
 
             assertThat(planWarnings(world)).contains(deadLetters);
             assertThat(groupWarnings(world)).containsExactly(repeats, deadLetters);
+            Map<String, String> configs = world.source.groups.configs.remove("workers");
+            world.run(65_000);
+            assertThat(groupWarnings(world)).containsExactly(repeats);
+
+            world.source.groups.configs.put("workers", configs);
             assertThat(ok(world.operator.drain("t0", 30_000)).topics().get(0).errorMessage())
                     .contains(repeats.text(), deadLetters.text());
             assertThat(world.committed("counts", "t0", 0)).isEqualTo(1);
@@ -301,7 +306,9 @@ class ReadinessTest {
     @Test
     void aNewCoordinatorWithoutASourceNamesThoseGroupsAndClaimsNoOffsetAge() {
         simulate(1, 3, Map.of("mirror.state.topic.num.partitions", "1"), world -> {
-            List<Notice> groups = addShareGroup(world);
+            world.source.versionsMax.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1);
+            List<Notice> groups = List.of(addShareGroup(world).get(0), StatusCode.DEAD_LETTER_QUEUES.of("workers"));
+            world.source.groups.configs.put("workers", Map.of("errors.deadletterqueue.topic.name", "failed"));
             mirror(world, "t0");
             world.source.stopAll();
             world.failOver("__mirror_state", 0);
@@ -310,7 +317,10 @@ class ReadinessTest {
             assertThat(groupWarnings(world)).containsAll(groups);
             assertThat(world.operator.check("all").offsetsAgeMs()).isEqualTo(-1);
             assertThat(ok(world.operator.stop("t0")).topics().get(0).errorMessage())
-                    .contains(ReceiptText.offsetsAge(-1), Notice.join(groups));
+                    .contains(
+                            ReceiptText.offsetsAge(-1),
+                            groups.get(0).text(),
+                            groups.get(1).text());
             assertThat(world.operator.receipts().get(0).offsetsAgeMs()).isEqualTo(-1);
         });
     }
