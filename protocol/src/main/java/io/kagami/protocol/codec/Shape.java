@@ -83,8 +83,12 @@ sealed interface Shape {
             }
             boolean ascii = in.skipAscii(length, name);
             if (length > 0) {
-                // not ASCII: decoded at two bytes a character, then trimmed
-                in.charge(STRING + ObjectSizes.align(ObjectSizes.ARRAY_HEADER + (ascii ? 1L : 4L) * length));
+                // Other text than ASCII takes three arrays: one for Latin-1, one for UTF-16, and its trimmed copy.
+                in.charge(STRING
+                        + ObjectSizes.align(
+                                ascii
+                                        ? ObjectSizes.ARRAY_HEADER + (long) length
+                                        : 3 * ObjectSizes.ARRAY_HEADER + 4L * length));
             }
             if (length > UNSHARED_FROM) {
                 in.charge(ObjectSizes.align(ObjectSizes.ARRAY_HEADER + (long) length));
