@@ -92,6 +92,10 @@ final class Footprint {
                 : MEMBER + id(memberId) + text(value.clientId()) + text(value.rackId()) + names(value.topics());
     }
 
+    static long firstCounts(Map<?, Integer> counts) {
+        return PARTITION * counts.size();
+    }
+
     static long holding(Holding<?> holding) {
         return holding == null
                 ? 0

@@ -86,7 +86,7 @@ public final class GroupShard implements Shard<Outcome> {
         this.streams = new StreamsGroups(
                 limits.groupsMax(), groups, allowance, deadlines, rules, this::isConsumerOrShareGroup);
         this.shares = new ShareGroups(limits.groupsMax(), allowance, deadlines, admissions, rules, this::isOfConsumers);
-        this.shareOffsets = new ShareOffsets(shares, groups, allowance, admissions);
+        this.shareOffsets = new ShareOffsets(shares, groups, allowance, admissions, rules);
         this.offsets = new OffsetRules(limits, groups, allowance, this::owner, shares, open, rebalance);
     }
 

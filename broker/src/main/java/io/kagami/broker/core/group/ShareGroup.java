@@ -15,6 +15,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 
 /** The members of a share group. Its progress in each partition is a committed offset: see {@link io.kagami.mirror.core.group.ShareState}. */
 final class ShareGroup implements Subscribers {
@@ -33,6 +34,7 @@ final class ShareGroup implements Subscribers {
     /** Null unless the log has it. */
     private GroupEpoch epoch;
 
+    private Map<Uuid, Integer> firstCounts = Map.of();
     private long bytes;
 
     ShareGroup(String groupId) {
@@ -43,6 +45,8 @@ final class ShareGroup implements Subscribers {
     void replay(ShareGroupRecord record) {
         if (record instanceof ShareGroupRecord.Epoch row) {
             epoch = row.value();
+            bytes += Footprint.firstCounts(row.firstCounts()) - Footprint.firstCounts(firstCounts);
+            firstCounts = Map.copyOf(row.firstCounts());
         } else if (record instanceof ShareGroupRecord.Member row) {
             Subscription before =
                     row.value() == null ? members.remove(row.memberId()) : members.put(row.memberId(), row.value());
@@ -74,6 +78,11 @@ final class ShareGroup implements Subscribers {
 
     GroupEpoch epoch() {
         return epoch == null ? ShareGroups.FIRST : epoch;
+    }
+
+    /** See {@link ShareGroupRecord.Epoch}. */
+    Map<Uuid, Integer> firstCounts() {
+        return firstCounts;
     }
 
     NavigableMap<String, Subscription> members() {

@@ -1,12 +1,22 @@
 package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.ConsumerGroupRecord.GroupEpoch;
+import java.util.Map;
 import java.util.NavigableSet;
+import org.apache.kafka.common.Uuid;
 
 /** What the log holds of a share group (KIP-932), beside its offsets. A null value is a tombstone. */
 public sealed interface ShareGroupRecord extends GroupRecord {
-    /** The group itself. Its epoch rises whenever the assignment changes. */
-    record Epoch(String groupId, GroupEpoch value) implements ShareGroupRecord {}
+    /**
+     * The group itself. Its epoch rises whenever the assignment changes.
+     *
+     * @param firstCounts by topic ID, the number of partitions when {@code share.auto.offset.reset} gave the group its first offset there
+     */
+    record Epoch(String groupId, GroupEpoch value, Map<Uuid, Integer> firstCounts) implements ShareGroupRecord {
+        Epoch(String groupId, GroupEpoch value) {
+            this(groupId, value, Map.of());
+        }
+    }
 
     record Member(String groupId, String memberId, Subscription value) implements ShareGroupRecord {}
 

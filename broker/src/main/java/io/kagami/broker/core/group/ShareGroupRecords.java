@@ -2,7 +2,11 @@ package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.ConsumerGroupRecord.GroupEpoch;
 import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
+import org.apache.kafka.common.Uuid;
 
 /**
  * The layouts of {@link ShareGroupRecord}, which are Apache Kafka's. Keys are an int16 type, the group and for a member its ID. Values are an int16 0 and
@@ -10,7 +14,7 @@ import java.util.Optional;
  *
  * <pre>
  * 10  member  rack?, client ID, client host, topics[]
- * 11  group   int32 epoch, int64 hash of the topics
+ * 11  group   int32 epoch, int64 hash of the topics; tag 10000, which is Kagami's own: topic ID and int32 first count, repeated
  * </pre>
  *
  * Assignments are not stored, because they follow from these.
@@ -18,6 +22,7 @@ import java.util.Optional;
 final class ShareGroupRecords {
     private static final short MEMBER = 10;
     private static final short EPOCH = 11;
+    private static final int FIRST_COUNTS = 10_000;
 
     private ShareGroupRecords() {}
 
@@ -35,9 +40,18 @@ final class ShareGroupRecords {
     static byte[] value(ShareGroupRecord record) {
         ByteWriter out = new ByteWriter().int16(0);
         if (record instanceof ShareGroupRecord.Epoch epoch && epoch.value() != null) {
-            return out.int32(epoch.value().epoch())
-                    .int64(epoch.value().topicsHash())
-                    .uvarint(0)
+            out.int32(epoch.value().epoch()).int64(epoch.value().topicsHash());
+            if (epoch.firstCounts().isEmpty()) {
+                return out.uvarint(0).toArray();
+            }
+            ByteWriter counts = new ByteWriter();
+            new TreeMap<>(epoch.firstCounts())
+                    .forEach((topicId, count) -> counts.uuid(topicId).int32(count));
+            byte[] tag = counts.toArray();
+            return out.uvarint(1)
+                    .uvarint(FIRST_COUNTS)
+                    .uvarint(tag.length)
+                    .raw(tag)
                     .toArray();
         }
         if (record instanceof ShareGroupRecord.Member member && member.value() != null) {
@@ -59,14 +73,23 @@ final class ShareGroupRecords {
         }
         return Optional.of(
                 type == EPOCH
-                        ? new ShareGroupRecord.Epoch(key.string(false), value == null ? null : epoch(value))
+                        ? epoch(key.string(false), value)
                         : new ShareGroupRecord.Member(
                                 key.string(false), key.string(false), value == null ? null : subscription(value)));
     }
 
-    /** Kafka 4.0 has no hash. */
-    private static GroupEpoch epoch(ByteReader in) {
-        return new GroupEpoch(in.int32(), in.left() < Long.BYTES ? 0 : in.int64());
+    private static ShareGroupRecord.Epoch epoch(String groupId, ByteReader in) {
+        if (in == null) {
+            return new ShareGroupRecord.Epoch(groupId, null);
+        }
+        // Kafka 4.0 has no hash.
+        GroupEpoch epoch = new GroupEpoch(in.int32(), in.left() < Long.BYTES ? 0 : in.int64());
+        Map<Uuid, Integer> firstCounts = new HashMap<>();
+        ByteReader counts = in.tag(FIRST_COUNTS);
+        while (counts != null && counts.left() > 0) {
+            firstCounts.put(counts.uuid(), counts.int32());
+        }
+        return new ShareGroupRecord.Epoch(groupId, epoch, firstCounts);
     }
 
     private static Subscription subscription(ByteReader in) {

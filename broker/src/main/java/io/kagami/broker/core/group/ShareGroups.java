@@ -261,7 +261,7 @@ final class ShareGroups {
             return group.epoch();
         }
         GroupEpoch epoch = new GroupEpoch(group.epoch().epoch() + 1, hash);
-        out.append(new ShareGroupRecord.Epoch(group.groupId(), epoch));
+        out.append(new ShareGroupRecord.Epoch(group.groupId(), epoch, group.firstCounts()));
         if (members.isEmpty() != group.members().isEmpty()) {
             out.moved(
                     group.groupId(),

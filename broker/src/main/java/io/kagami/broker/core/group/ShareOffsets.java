@@ -1,5 +1,7 @@
 package io.kagami.broker.core.group;
 
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.shard.Allowance;
@@ -8,12 +10,14 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.protocol.LongNames;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.Function;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Changes the offsets of share groups: for the leaders of their partitions, and for operators. An operator's change replies with a {@link Result}. */
@@ -44,8 +48,15 @@ public final class ShareOffsets {
     private final Admissions admissions;
     private final Map<String, ClassicGroup> holders;
     private final Allowance allowance;
+    private final ConsumerRules rules;
 
-    ShareOffsets(ShareGroups shares, Map<String, ClassicGroup> holders, Allowance allowance, Admissions admissions) {
+    ShareOffsets(
+            ShareGroups shares,
+            Map<String, ClassicGroup> holders,
+            Allowance allowance,
+            Admissions admissions,
+            ConsumerRules rules) {
+        this.rules = rules;
         this.shares = shares;
         this.admissions = admissions;
         this.holders = holders;
@@ -79,35 +90,73 @@ public final class ShareOffsets {
      */
     public Outcome exchange(long token, String groupId, List<Exchange> exchanges, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
-        boolean exists = shares.get(groupId) != null;
+        ShareGroup group = shares.get(groupId);
         Map<At, Held> held = new HashMap<>();
+        Set<String> begun = new HashSet<>();
         for (Exchange each : exchanges) {
-            Committed current = exists
-                    ? committed(held(groupId).get(each.at().topic(), each.at().partition()))
-                    : null;
-            boolean stores = exists
-                    && each.next() != null
-                    && Objects.equals(current, each.expected())
-                    && !each.next().equals(current);
-            if (!stores || append(groupId, each.at(), each.next(), out)) {
-                held.put(
-                        each.at(),
-                        new Held(
-                                stores ? each.next() : current,
-                                !exists
-                                        || admissions.mustWait(
-                                                groupId, Set.of(each.at().topic()))));
+            At at = each.at();
+            if (group == null) {
+                held.put(at, new Held(null, true));
+                continue;
+            }
+            boolean withheld = admissions.mustWait(groupId, Set.of(at.topic()));
+            Committed current = committed(held(groupId).get(at.topic(), at.partition()));
+            Committed next = current == null && !withheld && isAdded(group, at)
+                    ? stored(ShareState.at(0))
+                    : each.next() != null && Objects.equals(current, each.expected()) ? each.next() : current;
+            if (Objects.equals(next, current) || append(groupId, at, next, out)) {
+                held.put(at, new Held(next, withheld));
+                if (next != null && !has(groupId, at.topic())) {
+                    begun.add(at.topic());
+                }
             }
         }
+        if (!begun.isEmpty()) {
+            noteFirstCounts(group, begun, Set.of(), out);
+        }
         return out.reply(token, new Exchanged(held)).build();
+    }
+
+    private boolean has(String groupId, String topic) {
+        return held(groupId).all().containsKey(topic);
+    }
+
+    /**
+     * As in Kafka 4.4, a partition that is new to a topic which the group consumes is read from its start. If a mirror or an operator has set the
+     * topic's offsets, that is any partition without one.
+     */
+    private boolean isAdded(ShareGroup group, At at) {
+        TopicImage topic = rules.image().topics().get(at.topic());
+        return topic != null
+                && has(group.groupId(), at.topic())
+                && at.partition() >= group.firstCounts().getOrDefault(topic.id(), 0);
+    }
+
+    /** It also drops the counts of the topics that have no offsets any more. */
+    private void noteFirstCounts(ShareGroup group, Set<String> begun, Set<String> deleted, Outcome.Builder out) {
+        ClusterImage image = rules.image();
+        Map<Uuid, Integer> counts = new HashMap<>(group.firstCounts());
+        counts.keySet().removeIf(id -> image.topic(id)
+                .filter(topic -> has(group.groupId(), topic.name()) && !deleted.contains(topic.name()))
+                .isEmpty());
+        begun.stream()
+                .map(image.topics()::get)
+                .filter(Objects::nonNull)
+                .forEach(topic -> counts.put(topic.id(), topic.partitions()));
+        if (!counts.equals(group.firstCounts())) {
+            out.append(new ShareGroupRecord.Epoch(group.groupId(), group.epoch(), counts));
+        }
+    }
+
+    private static Committed stored(ShareState state) {
+        return new Committed(state.startOffset(), -1, state.metadata());
     }
 
     /** Sets the state of a group without members, and creates the group if necessary. */
     public Outcome alter(long token, String groupId, Map<At, ShareState> states, long nowMs) {
         return decide(token, groupId, nowMs, out -> {
             Map<At, Committed> offsets = new LinkedHashMap<>();
-            states.forEach((at, state) -> offsets.put(
-                    at, state.startOffset() < 0 ? null : new Committed(state.startOffset(), -1, state.metadata())));
+            states.forEach((at, state) -> offsets.put(at, state.startOffset() < 0 ? null : stored(state)));
             return store(requireEmpty(shares.orNew(groupId)), offsets, out);
         });
     }
@@ -115,7 +164,7 @@ public final class ShareOffsets {
     /** Deletes the topics' offsets of a group without members. The result has the deleted ones. */
     public Outcome delete(long token, String groupId, Set<String> topics, long nowMs) {
         return decide(token, groupId, nowMs, out -> {
-            requireEmpty(shares.require(groupId));
+            noteFirstCounts(requireEmpty(shares.require(groupId)), Set.of(), topics, out);
             held(groupId)
                     .tombstones(groupId, (topic, commit) -> topics.contains(topic))
                     .forEach(out::append);

@@ -2,6 +2,7 @@ package io.kagami.broker.core.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.core.cluster.TopicRecord;
 import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.ShareOffsets.Exchange;
@@ -103,6 +104,36 @@ class ShareMembershipTest {
                 driver.shard.onExpiry("g", (group, topic, partition) -> OffsetRetention.NO_DELAY, driver.nowMs));
 
         assertThat(exchange(startAt(5), startAt(9)).get(AT).current()).isEqualTo(startAt(2));
+    }
+
+    private Committed read(int partition) {
+        At at = new At("t", partition);
+        return driver.ask(Exchanged.class, (shard, token, nowMs) -> shard.shareOffsets()
+                        .exchange(token, "g", List.of(new Exchange(at, null, null)), nowMs))
+                .held()
+                .get(at)
+                .current();
+    }
+
+    @Test
+    void onlyAnAddedPartitionStartsAtItsFirstRecord() {
+        beat("a", 0);
+        exchange(null, startAt(5));
+        beat("a", -1);
+        driver.restart();
+        driver.happens(new TopicRecord.TopicGrown(ShardDriver.idOf("t"), 3, List.of(0), false));
+        beat("b", 0);
+
+        assertThat(read(2)).isNull();
+        assertThat(read(3)).isEqualTo(startAt(0));
+    }
+
+    @Test
+    void aPartitionThatOffsetsFromElsewhereLackStartsAtItsFirstRecord() {
+        driver.ask(ShareOffsets.Result.class, (shard, token, nowMs) -> shard.shareOffsets()
+                .alter(token, "g", Map.of(AT, ShareState.at(2)), nowMs));
+
+        assertThat(read(1)).isEqualTo(startAt(0));
     }
 
     @Test
