@@ -10,6 +10,7 @@ import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.Call;
+import io.kagami.protocol.client.admin.ConfigCalls;
 import io.kagami.protocol.client.admin.Endpoint;
 import io.kagami.protocol.client.admin.GroupCalls;
 import io.kagami.protocol.client.admin.GroupDescription;
@@ -175,6 +176,12 @@ public final class TargetGroups {
                 failure instanceof Refused refused
                         ? Errors.forCode(refused.errorCode())
                         : Errors.forException(failure));
+    }
+
+    /** It never fails. */
+    public CompletableFuture<Result<Void>> setConfigs(String group, Map<String, String> values, boolean validateOnly) {
+        return client.sendToAny(ConfigCalls.alter(ConfigCalls.GROUP, group, values, List.of(), validateOnly))
+                .exceptionally(Result::failed);
     }
 
     private static boolean isRefusal(Errors error) {

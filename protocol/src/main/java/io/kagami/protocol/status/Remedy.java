@@ -102,6 +102,8 @@ public enum Remedy {
             "Set groups.share.acknowledgements=true and grant CLUSTER_ACTION on the other cluster. Where a group has acknowledged nothing yet, set its start offset there"),
     ALLOW_CLUSTER_ACTION("Grant it there, or set groups.share.acknowledgements=false"),
     WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
+    SET_GROUP_CONFIGS(
+            "Set them on the target before these applications start there, or allow the mirror's principal DESCRIBE_CONFIGS and ALTER_CONFIGS on the groups"),
     FREE_GROUP_IDS(
             "Delete those groups on the target or enable share groups there, or add the groups to groups.exclude"),
     RAISE_REPLICATION("Raise {config} on every node"),

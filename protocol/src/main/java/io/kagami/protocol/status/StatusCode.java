@@ -662,6 +662,8 @@ public enum StatusCode {
     HANDOVER_GROUP_TYPES(
             "the target has groups of another type under the IDs {groups}, or does not support their type",
             Remedy.FREE_GROUP_IDS),
+    HANDOVER_GROUP_CONFIGS(
+            "the target overrides, lacks or refuses these group configs: {groups}", Remedy.SET_GROUP_CONFIGS),
     HANDOVER_REWINDS("the groups {groups} are further on the target, and get this cluster's lower offsets"),
     HANDOVER_COMMIT_FAILED("the offsets of group {group} cannot be committed on the target: {reason}"),
     HANDOVER_KEEPS_OFFSETS("the groups {groups} have stayed on the target, and keep their offsets there"),

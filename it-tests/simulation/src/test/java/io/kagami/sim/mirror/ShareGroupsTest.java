@@ -20,7 +20,11 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -32,6 +36,7 @@ class ShareGroupsTest {
     private static final String OPT_IN = "groups.share.acknowledgements";
 
     private MirrorWorld world;
+    private Target target;
     private SourceLog input;
     private SourceLog output;
     private ShareMember member;
@@ -44,9 +49,10 @@ class ShareGroupsTest {
                 started -> {
                     world = started;
                     world.source.holes = 0;
-                    new Target(world.source);
+                    target = new Target(world.source);
                     new Transactions(world.source);
                     world.source.shares.enable();
+                    world.source.versionsMax.put(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1);
                     world.configs.put("groups.sync.interval.ms", "1000");
                     world.configs.putAll(configs);
                     input = world.source.create("tin", 1).partitions.get(0);
@@ -185,6 +191,33 @@ class ShareGroupsTest {
 
             assertThat(Operator.errorOf(world.operator.drain("tin", 8_000))).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
             assertThat(world.committed("q", "tin", 0)).isEqualTo(3);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aHandoverCopiesGroupConfigsAndNamesThoseThatItCannot(boolean allowed) {
+        simulateWhole(() -> {
+            acceptOnSource(0, 20);
+            ok(world.operator.drain("tin", 30_000));
+            world.source.groups.defaults.put("share.isolation.level", "read_uncommitted");
+            world.source.groups.configs.put("q", Map.of("share.auto.offset.reset", "latest"));
+            world.applications.alterConfig(ConfigResource.Type.GROUP, "q", "share.isolation.level", "read_committed");
+            world.applications.alterConfig(ConfigResource.Type.GROUP, "q", "share.auto.offset.reset", "earliest");
+            if (!allowed) {
+                target.deny(ResourceType.GROUP, AclOperation.ALTER_CONFIGS);
+            }
+            ok(world.operator.push("tin"));
+
+            assertThat(ok(world.operator.handOver("tin", 30_000))
+                            .topics()
+                            .get(0)
+                            .causes())
+                    .contains(StatusCode.HANDOVER_GROUP_CONFIGS.of("q (share.auto.offset.reset=earliest)"
+                            + (allowed ? "" : ", q (share.isolation.level=read_committed)")));
+            assertThat(world.source.groups.configs.get("q"))
+                    .containsEntry("share.auto.offset.reset", "latest")
+                    .hasSize(allowed ? 2 : 1);
         });
     }
 

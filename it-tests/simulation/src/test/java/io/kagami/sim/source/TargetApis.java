@@ -129,6 +129,8 @@ record TargetApis(Source source, Target target, int self) {
             if (result.resourceType() == ConfigResource.Type.TOPIC.id()) {
                 result.setErrorCode(refusal(result.resourceName(), AclOperation.DESCRIBE_CONFIGS)
                         .code());
+            } else if (result.resourceType() == ConfigResource.Type.GROUP.id()) {
+                continue;
             } else if (target.allows(ResourceType.CLUSTER, AclOperation.DESCRIBE_CONFIGS)) {
                 result.setConfigs(List.of(new DescribeConfigsResponseData.DescribeConfigsResourceResult()
                         .setName("producer.id.expiration.ms")
@@ -255,15 +257,21 @@ record TargetApis(Source source, Target target, int self) {
         var body = new IncrementalAlterConfigsResponseData();
         for (var resource : request.resources()) {
             String name = resource.resourceName();
-            Map<String, String> overrides = new TreeMap<>(source.configs.getOrDefault(name, Map.of()));
+            boolean group = resource.resourceType() == ConfigResource.Type.GROUP.id();
+            Map<String, Map<String, String>> stored = group ? source.groups.configs : source.configs;
+            Map<String, String> overrides = new TreeMap<>(stored.getOrDefault(name, Map.of()));
             resource.configs()
                     .forEach(config -> overrides.compute(
                             config.name(),
                             (key, before) -> config.configOperation() == DELETE_CONFIG ? null : config.value()));
-            Errors error = isValid(overrides) ? refusal(name, AclOperation.ALTER_CONFIGS) : Errors.INVALID_CONFIG;
+            Errors error = group
+                    ? (target.allows(ResourceType.GROUP, AclOperation.ALTER_CONFIGS)
+                            ? Errors.NONE
+                            : Errors.GROUP_AUTHORIZATION_FAILED)
+                    : isValid(overrides) ? refusal(name, AclOperation.ALTER_CONFIGS) : Errors.INVALID_CONFIG;
             if (error == Errors.NONE && !request.validateOnly()) {
                 source.env.note(name + " has " + overrides);
-                source.configs.put(name, overrides);
+                stored.put(name, overrides);
             }
             body.responses()
                     .add(new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()

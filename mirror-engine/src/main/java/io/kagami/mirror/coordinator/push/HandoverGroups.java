@@ -45,6 +45,7 @@ final class HandoverGroups {
 
     /** What has become of the groups of one topic. */
     private record Outcome(
+            Set<String> selected,
             Set<String> moved,
             Set<String> stayed,
             Set<String> excluded,
@@ -58,6 +59,7 @@ final class HandoverGroups {
     private final PushPeers peers;
     private final MirrorContext mirror;
     private final TargetGroups target;
+    private final HandoverGroupConfigs configs;
     private final Set<String> topics;
     private final Map<String, Outcome> outcomes = new HashMap<>();
     private final Map<At, Long> startOffsets = new HashMap<>();
@@ -69,6 +71,7 @@ final class HandoverGroups {
         this.peers = peers;
         this.mirror = peers.mirror();
         this.target = peers.groups();
+        this.configs = new HandoverGroupConfigs(peers);
         this.topics = Set.copyOf(topics);
     }
 
@@ -76,6 +79,7 @@ final class HandoverGroups {
         return outcomes.computeIfAbsent(
                 topic,
                 name -> new Outcome(
+                        new TreeSet<>(),
                         new TreeSet<>(),
                         new TreeSet<>(),
                         new TreeSet<>(),
@@ -94,6 +98,9 @@ final class HandoverGroups {
             all.forEach((group, standing) -> {
                 if (mirror.config().syncs().groups().matches(group)) {
                     selected.put(group, standing);
+                    standing.offsets()
+                            .keySet()
+                            .forEach(at -> outcome(at.topic()).selected().add(group));
                     standing.subscribed()
                             .forEach(topic -> outcome(topic).active().add(group));
                 } else {
@@ -164,7 +171,8 @@ final class HandoverGroups {
                                                 Printable.of(group), PushPeers.reason(failure)));
                                         return null;
                                     })))
-                    .thenCompose(committed -> read())
+                    .thenCompose(committed -> configs.copy(groups.keySet(), current))
+                    .thenCompose(copied -> read())
                     .thenApply(again -> {
                         if (!again.equals(groups) && !force) {
                             throw new Refused(
@@ -211,14 +219,17 @@ final class HandoverGroups {
 
     /** Finds the {@link #notices} of a commit, and changes nothing. */
     CompletableFuture<?> preview() {
-        return peers.flow().retry(PushPeers.RETRY_MS, () -> readWithStartOffsets()
-                .thenCompose(groups -> peers.flow().each(groups.keySet(), GROUPS_AT_ONCE, group -> changes(
-                                group, groups.get(group))
-                        .exceptionallyCompose(HandoverGroups::noneIfRefused)
-                        .thenAcceptBoth(target.hasMembers(group), (changes, members) -> changes.keySet().stream()
-                                .filter(at -> members)
-                                .forEach(at ->
-                                        outcome(at.topic()).activeOnTarget().add(group))))));
+        return peers.flow()
+                .retry(PushPeers.RETRY_MS, () -> readWithStartOffsets().thenCompose(groups -> peers.flow()
+                        .each(groups.keySet(), GROUPS_AT_ONCE, group -> changes(group, groups.get(group))
+                                .exceptionallyCompose(HandoverGroups::noneIfRefused)
+                                .thenAcceptBoth(
+                                        target.hasMembers(group), (changes, members) -> changes.keySet().stream()
+                                                .filter(at -> members)
+                                                .forEach(at -> outcome(at.topic())
+                                                        .activeOnTarget()
+                                                        .add(group))))
+                        .thenCompose(done -> configs.copy(groups.keySet(), () -> false))));
     }
 
     private static <T> CompletableFuture<Map<At, T>> noneIfRefused(Throwable failure) {
@@ -367,6 +378,7 @@ final class HandoverGroups {
                                 outcome(topic).stayed()),
                         PushResults.naming(
                                 StatusCode.HANDOVER_SKIPS_GROUPS, outcome(topic).excluded()),
+                        configs.notices(outcome(topic).selected()),
                         peers.client().cluster().shares().notices(outcome(topic).repeats()).stream())
                 .flatMap(Function.identity())
                 .toList();
