@@ -136,6 +136,7 @@ class ScriptTest {
         "2, KAGAMI_JVM_OPTS, -Dkey=value, -XX:+UseSerialGC",
         "3, KAGAMI_JVM_OPTS, -Dkey=value, -XX:+UseG1GC",
         "2, KAGAMI_HEAP_OPTS, -Xmx8g, -XX:+UseG1GC",
+        "3, KAGAMI_HEAP_OPTS, -Xmx8g -XX:+UseZGC, -XX:+UseZGC",
         "2, KAGAMI_JVM_OPTS, -Xmx8g, -XX:+UseG1GC",
         "2, JAVA_TOOL_OPTIONS, -XX:MaxGCPauseMillis=50, -XX:+UseG1GC"
     })
