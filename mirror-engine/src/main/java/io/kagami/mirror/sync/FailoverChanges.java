@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -44,7 +45,7 @@ public final class FailoverChanges {
      * The groups of one topic that the mirror's filters select.
      *
      * @param active have a member that subscribes to the topic on the destination
-     * @param moved have another offset than the last one that was read from the source
+     * @param moved have another offset than the last one that was read from the source, or acknowledgements from the destination
      * @param destinationOnly have an offset where none was read from the source
      */
     public record Groups(Set<String> active, Set<String> moved, Set<String> destinationOnly) {}
@@ -78,7 +79,9 @@ public final class FailoverChanges {
                             long there = sourceOffset(group, at);
                             if (there < 0) {
                                 byTopic.get(at.topic()).destinationOnly().add(group);
-                            } else if (there != committed.offset()) {
+                            } else if (there != committed.offset()
+                                    || ShareState.parse(committed.offset(), committed.metadata())
+                                            .isLocalProgress()) {
                                 byTopic.get(at.topic()).moved().add(group);
                             }
                         });

@@ -99,7 +99,7 @@ public enum Remedy {
     CHECK_UPSTREAM("Run `kagami mirrors check ...` on each upstream mirror, and drain a chain from its origin onwards"),
     FINISH_GROUP_UPGRADE("Upgrade the remaining nodes before these applications move"),
     COPY_ACKNOWLEDGEMENTS(
-            "Set groups.share.acknowledgements=true and grant CLUSTER_ACTION on the other cluster. Where a group has acknowledged nothing yet, set its start offset there"),
+            "Where a group has acknowledged nothing yet, set its start offset on the other cluster. For other groups, set groups.share.acknowledgements=true and grant CLUSTER_ACTION there"),
     ALLOW_CLUSTER_ACTION("Grant it there, or set groups.share.acknowledgements=false"),
     WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
     SET_GROUP_CONFIGS(

@@ -184,6 +184,21 @@ class ShareGroupsTest {
     }
 
     @Test
+    void aRestoreNamesAGroupWhoseAcknowledgementsItDropsAboveTheStartOffset() {
+        simulateWhole(() -> {
+            acceptOnSource(0, 20);
+            ok(world.operator.stop("tin"));
+            accept(fetch().stream().skip(1).toList());
+            member.leave();
+
+            assertThat(ok(world.operator.restore("tin")).topics().get(0).causes())
+                    .contains(StatusCode.RESTORE_RESETS_OFFSETS.of("q"));
+            failOver();
+            assertThat(pending()).isEqualTo(offsets(20, 30));
+        });
+    }
+
+    @Test
     void aGroupOfAnotherTypeOnTheDestinationStopsTheDrain() {
         simulateWhole(() -> {
             world.applications.commit("q", "tin", 0, 3);
