@@ -33,6 +33,10 @@ final class Runner implements TestExecutionListener {
             }
             request.selectors(selectors);
         }
+        String included = System.getProperty("groups");
+        if (included != null) {
+            request.filters(TagFilter.includeTags(included.split(",")));
+        }
         String excluded = System.getProperty("excludedGroups");
         if (excluded != null) {
             request.filters(TagFilter.excludeTags(excluded.split(",")));
