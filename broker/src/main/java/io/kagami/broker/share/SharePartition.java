@@ -257,8 +257,7 @@ final class SharePartition {
     ShareStore.Write beginExchange() {
         if (open == null) {
             ShareState state = dirty ? window.state(lastEpoch) : null;
-            open = new Exchange(
-                    at(), stored, state == null ? null : new Committed(state.startOffset(), -1, state.metadata()));
+            open = new Exchange(at(), stored, state == null ? null : Committed.of(state));
             sent.addAll(unsent);
             unsent.clear();
             dirty = false;
@@ -297,7 +296,7 @@ final class SharePartition {
 
     /** The stored state is not this leader's, so its locks and its unconfirmed acknowledgements are void. */
     private void adopt(Committed current) {
-        ShareState state = current == null ? null : ShareState.parse(current.offset(), current.metadata());
+        ShareState state = current == null ? null : current.shareState();
         window = state == null ? null : new ShareWindow(state);
         lastEpoch = state == null ? -1 : state.lastEpoch();
         dirty = false;

@@ -30,6 +30,7 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.AlterConfigOp;
 import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.admin.ListShareGroupOffsetsSpec;
+import org.apache.kafka.clients.admin.NewPartitions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
@@ -219,6 +220,37 @@ class ShareGroupsIT {
     }
 
     @Test
+    void aHandoverSetsTheStartOfAPartitionThatWasAddedWhileTheGroupWasEmpty() throws Exception {
+        mirror("grown");
+        drain("grown");
+        Fill.get(clusters.admin(Side.KAGAMI)
+                .alterShareGroupOffsets("grown", Map.of(new TopicPartition("grown", 0), 0L))
+                .all());
+        assertThat(pending(Side.KAGAMI, "grown")).isEmpty();
+        Fill.get(clusters.admin(Side.KAGAMI)
+                .createPartitions(Map.of("grown", NewPartitions.increaseTo(2)))
+                .all());
+        produce(Side.KAGAMI, "grown", 2, 2);
+        commands.run("push", List.of("grown"));
+        handOver("grown");
+
+        assertThat(startOffsetOnKafka("grown", 1)).isZero();
+        try (ShareWorker worker = worker(Side.KAFKA, "grown")) {
+            worker.pollUntil(each -> ACCEPT, done -> done.confirmed().size() >= 2);
+            assertThat(worker.delivered()).map(Delivery::partition).containsExactlyInAnyOrder(0, 1);
+        }
+    }
+
+    private static long startOffsetOnKafka(String name, int partition) {
+        return Fill.get(clusters.admin(Side.KAFKA)
+                        .listShareGroupOffsets(Map.of(name, new ListShareGroupOffsetsSpec()))
+                        .all())
+                .get(name)
+                .get(new TopicPartition(name, partition))
+                .startOffset();
+    }
+
+    @Test
     void aGroupOnAForwardedTopicConsumesOnOneSideAtATime() throws Exception {
         copyAcknowledgements(true);
         mirror("moving");
@@ -239,12 +271,7 @@ class ShareGroupsIT {
                     .containsExactlyElementsOf(
                             LongStream.range(ROUND, 2 * ROUND).boxed().toList());
         }
-        Eventually.succeeds(Duration.ofSeconds(60), () -> assertThat(Fill.get(clusters.admin(Side.KAFKA)
-                                .listShareGroupOffsets(Map.of("moving", new ListShareGroupOffsetsSpec()))
-                                .all())
-                        .get("moving")
-                        .get(new TopicPartition("moving", 0))
-                        .startOffset())
+        Eventually.succeeds(Duration.ofSeconds(60), () -> assertThat(startOffsetOnKafka("moving", 0))
                 .isEqualTo(2 * ROUND));
         assertThat(pending(Side.KAFKA, "moving")).isEmpty();
     }

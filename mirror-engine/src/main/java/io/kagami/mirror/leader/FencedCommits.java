@@ -56,12 +56,8 @@ final class FencedCommits {
     private static Committed committed(FencedOffset offset, int epoch, Position log) {
         String metadata = offset.original().metadata();
         return ShareState.isIn(metadata)
-                ? new Committed(
-                        offset.offset(),
-                        -1,
-                        ShareState.parse(offset.offset(), metadata)
-                                .below(Math.max(offset.offset(), log.highWatermark()))
-                                .metadata())
+                ? Committed.of(ShareState.parse(offset.offset(), metadata)
+                        .below(Math.max(offset.offset(), log.highWatermark())))
                 : new Committed(offset.offset(), epoch, metadata);
     }
 

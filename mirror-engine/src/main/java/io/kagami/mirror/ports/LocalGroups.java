@@ -1,5 +1,6 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.mirror.core.group.ShareState;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -12,7 +13,20 @@ public interface LocalGroups {
     record At(String topic, int partition) {}
 
     /** @param leaderEpoch -1 when unknown */
-    record Committed(long offset, int leaderEpoch, String metadata) {}
+    record Committed(long offset, int leaderEpoch, String metadata) {
+        public static Committed of(ShareState state) {
+            return new Committed(state.startOffset(), -1, state.metadata());
+        }
+
+        public boolean isShare() {
+            return ShareState.isIn(metadata);
+        }
+
+        /** It has no ranges for a group of another type. */
+        public ShareState shareState() {
+            return ShareState.parse(offset, metadata);
+        }
+    }
 
     /**
      * @param subscribed the requested topics that a live member subscribes to; none while the group waits for its admission
@@ -24,6 +38,11 @@ public interface LocalGroups {
 
         public Standing(Set<String> subscribed, Map<At, Committed> offsets) {
             this(subscribed, offsets, Set.of());
+        }
+
+        /** False without offsets. All offsets of a group have the same type. */
+        public boolean isShare() {
+            return !offsets.isEmpty() && offsets.values().iterator().next().isShare();
         }
 
         /** Returns -1 if nothing is committed. */

@@ -22,7 +22,7 @@ public interface SyncedOffsets {
         private static final int DEAD_LETTERS = -4;
         private static final int FIRST_WRITE_BACK = -16;
 
-        /** Of no partition: how many records of the topic a share group would get again. Format 7 has a group's type here. */
+        /** Of no partition: how many records of the topic a share group would get again. Until an upgrade from format 7 ends, the group's type is here. */
         public static Key ofShareRepeats(String group, Uuid topicId) {
             return new Key(group, topicId, SHARE_REPEATS);
         }

@@ -49,8 +49,19 @@ public final class SourceGroups {
     private static final int NAMED_ROWS_PER_REQUEST = 10_000;
     /** The group types that the destination can coordinate only once all its nodes have format 8. */
     public enum Unsupported {
-        SHARE,
-        STREAMS;
+        SHARE(0),
+        STREAMS(1);
+
+        private final int code;
+
+        Unsupported(int code) {
+            this.code = code;
+        }
+
+        /** The stored value. */
+        public int code() {
+            return code;
+        }
 
         /** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
         public static Optional<Unsupported> of(ListedGroup group) {
@@ -206,9 +217,13 @@ public final class SourceGroups {
             if (!query.selected().matches(group.groupId())) {
                 continue;
             }
-            Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
-            boolean share = unsupported.get(group.groupId()) == Unsupported.SHARE;
-            if ((!share || source.shares().isEnabled()) && reader.admits(group.groupId())) {
+            Optional<Unsupported> type = Unsupported.of(group);
+            boolean upgraded = source.shares().isEnabled();
+            if (type.isPresent() && !upgraded) {
+                unsupported.put(group.groupId(), type.get());
+            }
+            boolean share = type.orElse(null) == Unsupported.SHARE;
+            if ((!share || upgraded) && reader.admits(group.groupId())) {
                 String id = LongNames.share(group.groupId());
                 if (!share) {
                     ofConsumers.add(id);
@@ -232,7 +247,7 @@ public final class SourceGroups {
                         problem("no coordinator on the source returned the offsets of group "
                                 + Texts.named(left, Printable::of));
                     }
-                    reader.onEnd(source.shares().isEnabled() ? Map.of() : unsupported, complete);
+                    reader.onEnd(unsupported, complete);
                 });
     }
 

@@ -19,13 +19,13 @@ import io.kagami.protocol.client.admin.GroupOffsetCalls.Fetched;
 import io.kagami.protocol.client.admin.Result;
 import java.util.Collection;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -99,39 +99,32 @@ public final class TargetGroups {
     }
 
     /** Omits the partitions that have no offset. */
-    public CompletableFuture<Map<At, Long>> offsets(String group, Collection<At> partitions) {
-        return fetch(group, TargetLogs.topicPartitions(partitions), true);
+    public CompletableFuture<Map<At, Long>> offsets(String group, boolean share, Collection<At> partitions) {
+        return share
+                ? shareOffsets(group, Set.copyOf(partitions)::contains)
+                : fetch(group, TargetLogs.topicPartitions(partitions), true);
     }
 
     /** For all topics, and without waiting for open transactions, which Kafka before 2.5 cannot do. */
     public CompletableFuture<Map<At, Long>> offsets(String group) {
-        return fetch(group, null, false);
+        return fetch(group, null, false)
+                .thenCompose(offsets -> offsets.isEmpty() ? shareOffsets(group, at -> true) : completedFuture(offsets));
     }
 
     private CompletableFuture<Map<At, Long>> fetch(String group, List<TopicPartition> partitions, boolean stable) {
-        return send(group, GroupOffsetCalls.fetch(group, partitions, stable))
-                .thenApply(results -> {
-                    Map<At, Long> offsets = new HashMap<>();
-                    for (Fetched row : TargetClient.value(ApiKeys.OFFSET_FETCH, results.get(group))) {
-                        offsets.put(
-                                new At(row.partition().topic(), row.partition().partition()),
-                                TargetClient.value(ApiKeys.OFFSET_FETCH, row.result())
-                                        .offset());
-                    }
-                    return offsets;
-                })
-                .thenCompose(offsets -> offsets.isEmpty() ? shareOffsets(group, partitions) : completedFuture(offsets));
+        return send(group, GroupOffsetCalls.fetch(group, partitions, stable)).thenApply(results -> {
+            Map<At, Long> offsets = new HashMap<>();
+            for (Fetched row : TargetClient.value(ApiKeys.OFFSET_FETCH, results.get(group))) {
+                offsets.put(
+                        new At(row.partition().topic(), row.partition().partition()),
+                        TargetClient.value(ApiKeys.OFFSET_FETCH, row.result()).offset());
+            }
+            return offsets;
+        });
     }
 
-    /** @param partitions null for all */
-    private CompletableFuture<Map<At, Long>> shareOffsets(String group, List<TopicPartition> partitions) {
-        Set<TopicPartition> wanted = partitions == null ? null : new HashSet<>(partitions);
-        return onCoordinator(group, coordinator -> client.cluster()
-                        .shares()
-                        .read(
-                                coordinator,
-                                List.of(group),
-                                at -> wanted == null || wanted.contains(TargetLogs.topicPartition(at))))
+    private CompletableFuture<Map<At, Long>> shareOffsets(String group, Predicate<At> wanted) {
+        return onCoordinator(group, coordinator -> client.cluster().shares().read(coordinator, List.of(group), wanted))
                 .thenApply(results -> {
                     Map<At, Long> offsets = new HashMap<>();
                     TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, results.get(group))
@@ -150,9 +143,9 @@ public final class TargetGroups {
 
     /** Without leader epochs: a consumer would wait for ever for this cluster's, which the target never had. */
     public CompletableFuture<Void> commit(String group, Map<At, Committed> offsets) {
-        if (offsets.values().stream().anyMatch(offset -> ShareState.isIn(offset.metadata()))) {
+        if (offsets.values().stream().anyMatch(Committed::isShare)) {
             Map<At, ShareState> states = new LinkedHashMap<>();
-            offsets.forEach((at, offset) -> states.put(at, ShareState.parse(offset.offset(), offset.metadata())));
+            offsets.forEach((at, offset) -> states.put(at, offset.shareState()));
             return onCoordinator(group, coordinator -> client.cluster().shares().write(coordinator, group, states));
         }
         Map<TopicPartition, GroupOffsetCalls.Offset> rows = new LinkedHashMap<>();

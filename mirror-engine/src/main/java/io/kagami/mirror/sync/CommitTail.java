@@ -41,7 +41,7 @@ public final class CommitTail {
 
     private Set<Commit> committed = new HashSet<>();
     private Map<String, Map<At, There>> shareOffsets = new HashMap<>();
-    private final GroupSync.ShareListener shareListener = (group, at, value) ->
+    private final ShareSync.Listener shareListener = (group, at, value) ->
             shareOffsets.computeIfAbsent(group, any -> new HashMap<>()).put(at, value);
     /** They are read twice, because a group coordinator shows a commit only a moment after its log does. */
     private Set<Commit> previous = Set.of();
@@ -60,7 +60,7 @@ public final class CommitTail {
         this.sync = sync;
         this.connections = connections;
         this.completeRound = completeRound;
-        sync.addShareListener(shareListener);
+        sync.shares().addListener(shareListener);
     }
 
     /**
@@ -140,7 +140,7 @@ public final class CommitTail {
 
     public void close() {
         closed = true;
-        sync.removeShareListener(shareListener);
+        sync.shares().removeListener(shareListener);
         connections.close();
     }
 }

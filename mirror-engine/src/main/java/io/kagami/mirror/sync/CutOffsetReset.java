@@ -105,7 +105,7 @@ final class CutOffsetReset {
         GroupOffsets atCut = cut.getOrDefault(row, new GroupOffsets(row.group(), row.topic(), false, Map.of()));
         There kept = atCut.offsets().get(log.id().partition());
         long current = standing.offset(log.at());
-        boolean share = standing.offsets().values().stream().anyMatch(own -> ShareState.isIn(own.metadata()));
+        boolean share = standing.isShare();
         boolean follows =
                 mirror.config().syncs().groups().matches(row.group()) && (kept != null || !synced.isAbsent(key));
         boolean hasMoved = standing.subscribed().contains(row.topic())

@@ -63,6 +63,7 @@ final class GroupSync {
     private final PartitionLeaders leaders;
     private final ShareSync shares;
     private final RefusedGroups refused;
+    private final UnsupportedGroups unsupported;
     private final OffsetExpiry expiry;
     private final SourceCommits sourceCommits;
     private final Coverage coverage;
@@ -75,16 +76,6 @@ final class GroupSync {
 
     /** The running round, then those that wait. A round with older offsets of the source would take them for a reset. */
     private final Deque<Runnable> rounds = new ArrayDeque<>();
-
-    /** Empty unless an upgrade is in progress. */
-    private final Map<String, SourceGroups.Unsupported> unsupported = new HashMap<>();
-
-    private final List<ShareListener> shareListeners = new ArrayList<>();
-
-    /** Gets each offset of a share group that a round has read. */
-    interface ShareListener {
-        void onOffset(String group, At at, There value);
-    }
 
     private GroupProblems lastProblems = new GroupProblems();
 
@@ -126,16 +117,13 @@ final class GroupSync {
         this.leaders = leaders;
         this.shares = new ShareSync(mirror, source, synced);
         this.refused = new RefusedGroups(mirror, synced);
+        this.unsupported = new UnsupportedGroups(mirror, synced);
         this.expiry = new OffsetExpiry(mirror, synced);
         this.sourceCommits = new SourceCommits(mirror);
     }
 
-    void addShareListener(ShareListener listener) {
-        shareListeners.add(listener);
-    }
-
-    void removeShareListener(ShareListener listener) {
-        shareListeners.remove(listener);
+    ShareSync shares() {
+        return shares;
     }
 
     /** Names the share groups of these topics that would get records again. */
@@ -151,6 +139,7 @@ final class GroupSync {
     void load() {
         synced.load();
         refused.load();
+        unsupported.load();
     }
 
     /** The topic's offsets lack at most the source's commits of this long; -1 if that is not known. */
@@ -256,8 +245,7 @@ final class GroupSync {
 
     /** Selected groups that cannot continue on the destination as they are. They may consume any topic. */
     List<Notice> unsynced() {
-        List<Notice> notes = new ArrayList<>(
-                UnsupportedGroups.notices(unsupported, mirror.config().syncs().groups()));
+        List<Notice> notes = new ArrayList<>(unsupported.notices());
         Set<String> denied = source.faults().deniedGroups();
         if (!denied.isEmpty()) {
             notes.add(StatusCode.GROUPS_DENIED.of(Texts.named(denied, Printable::of)));
@@ -515,7 +503,8 @@ final class GroupSync {
                     items.add(new Item(key(group, at), at, value));
                     coverage.onRead(key(group, at), value);
                     if (offsets.shares().containsKey(at)) {
-                        shareListeners.forEach(listener -> listener.onOffset(group, at, value));
+                        shares.onOffset(group, at, value);
+                        unsupported.onShareOffset(group);
                     }
                 });
                 if (!offsets.errors().isEmpty()
@@ -560,7 +549,7 @@ final class GroupSync {
 
         private boolean hasOtherType(Item item, Standing standing) {
             Committed own = standing.offsets().get(item.at());
-            boolean other = own != null && ShareState.isIn(own.metadata()) != item.isShare();
+            boolean other = own != null && own.isShare() != item.isShare();
             if (other) {
                 problems.failed(
                         item.at().topic(),
@@ -769,11 +758,7 @@ final class GroupSync {
                     || mirror.isRestoring(item.at().topic())) {
                 return Optional.empty();
             }
-            ShareState present = ShareState.parse(own.offset(), own.metadata());
-            ShareState read = item.state().below(log.highWatermark());
-            return Optional.of(present.isLocalProgress() ? present.plus(read) : read)
-                    .filter(next -> next.startOffset() != present.startOffset()
-                            || !next.ranges().equals(present.ranges()));
+            return ShareSync.merge(own.shareState(), item.state().below(log.highWatermark()));
         }
 
         /** Kafka Streams keeps its stream time in the metadata of an offset. */
@@ -810,15 +795,15 @@ final class GroupSync {
                 ended.accept(this);
                 return;
             }
-            if (complete || source.shares().isEnabled()) {
-                unsupported.clear();
-            }
-            unsupported.putAll(listed);
+            unsupported.onListed(listed, complete);
             List<Uuid> inSync = topics.keySet().stream()
                     .filter(topic -> !problems.hasAny(topic))
                     .map(topics::get)
                     .toList();
-            refused.endRound(inSync, this::notStored, this::expire);
+            unsupported.store(
+                    topics.values().iterator().next(),
+                    this::notStored,
+                    () -> refused.endRound(inSync, this::notStored, this::expire));
         }
 
         /** Only a complete read shows that an offset is still gone. A drain does not wait for the expiry unless it needs the room. */

@@ -1,6 +1,7 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
@@ -12,11 +13,13 @@ import io.kagami.mirror.source.SourceGroups.Offsets;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.SourceShares.Row;
 import io.kagami.protocol.status.Notice;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -32,8 +35,16 @@ import org.apache.kafka.common.protocol.Errors;
 final class ShareSync {
     private static final int GROUPS_AT_ONCE = 16;
 
-    /** The stored values up to this one mean no repeats. Format 7 has used them for group types. */
-    private static final long NO_REPEATS = 1;
+    /** The stored value for no repeats. */
+    static final long NONE = -1;
+
+    /** It is added to a stored count, because {@link UnsupportedGroups} stores 0 and 1 under the same key. */
+    private static final long COUNT_BASE = 1;
+
+    /** Gets each offset of a share group that a round has read. */
+    interface Listener {
+        void onOffset(String group, At at, There value);
+    }
 
     /** The group has processed everything from {@code start} to {@code end}. */
     private record Finished(long start, long end) {}
@@ -42,6 +53,7 @@ final class ShareSync {
     private final SourceCluster source;
     private final SyncedGroups synced;
     private final Flow flow;
+    private final List<Listener> listeners = new ArrayList<>();
 
     /** What a drain has proven, so that its ordinary rounds do not go back. */
     private final Map<SyncedOffsets.Key, Finished> finished = new HashMap<>();
@@ -51,6 +63,25 @@ final class ShareSync {
         this.source = source;
         this.synced = synced;
         this.flow = new Flow(mirror.executor());
+    }
+
+    void addListener(Listener listener) {
+        listeners.add(listener);
+    }
+
+    void removeListener(Listener listener) {
+        listeners.remove(listener);
+    }
+
+    void onOffset(String group, At at, There value) {
+        listeners.forEach(listener -> listener.onOffset(group, at, value));
+    }
+
+    /** The source's state with what the group has acknowledged on the destination. Empty if the destination has it already. */
+    static Optional<ShareState> merge(ShareState present, ShareState read) {
+        return Optional.of(present.isLocalProgress() ? present.plus(read) : read)
+                .filter(next -> next.startOffset() != present.startOffset()
+                        || !next.ranges().equals(present.ranges()));
     }
 
     /**
@@ -75,7 +106,7 @@ final class ShareSync {
         Map<SyncedOffsets.Key, Long> repeats = new HashMap<>();
         Runnable store = () -> {
             repeats.entrySet().removeIf(each -> each.getValue() == 0 && !hasRepeats(mirror, each.getKey()));
-            repeats.replaceAll((key, count) -> count + NO_REPEATS);
+            repeats.replaceAll((key, count) -> count == 0 ? NONE : count + COUNT_BASE);
             synced.put(repeats, failed, done);
         };
         mirror.onLoop(
@@ -183,7 +214,7 @@ final class ShareSync {
     }
 
     private static long repeats(MirrorContext mirror, SyncedOffsets.Key key) {
-        return Math.max(0, mirror.synced().last(mirror.name(), key).orElse(NO_REPEATS) - NO_REPEATS);
+        return Math.max(0, mirror.synced().last(mirror.name(), key).orElse(NONE) - COUNT_BASE);
     }
 
     /** The counts are stored, so this does not need the source. */

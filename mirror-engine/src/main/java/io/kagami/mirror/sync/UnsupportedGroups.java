@@ -1,23 +1,96 @@
 package io.kagami.mirror.sync;
 
+import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceGroups.Unsupported;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 
-/** Names the source's groups that use something which the destination lacks. */
+/**
+ * Names the source's groups that use something which the destination lacks. Those that wait for an upgrade are stored, because a failover must name
+ * them when the source is down and the coordinator has changed. Used on the mirror's loop only.
+ */
 public final class UnsupportedGroups {
+    private final MirrorContext mirror;
+    private final SyncedGroups synced;
+    private final Map<String, Unsupported> groups = new HashMap<>();
+    private final Set<SyncedOffsets.Key> rows = new HashSet<>();
 
-    private UnsupportedGroups() {}
+    UnsupportedGroups(MirrorContext mirror, SyncedGroups synced) {
+        this.mirror = mirror;
+        this.synced = synced;
+    }
+
+    /** Requires that the store is loaded. */
+    void load() {
+        for (SyncedOffsets.Key key : mirror.synced().groupKeys(mirror.name())) {
+            if (key.isShareRepeats()) {
+                storedType(key).ifPresent(type -> {
+                    rows.add(key);
+                    groups.put(key.group(), type);
+                });
+            }
+        }
+    }
+
+    private Optional<Unsupported> storedType(SyncedOffsets.Key key) {
+        long value = mirror.synced().last(mirror.name(), key).orElse(ShareSync.NONE);
+        return Stream.of(Unsupported.values())
+                .filter(type -> type.code() == value)
+                .findAny();
+    }
+
+    /** An incomplete listing does not disprove what an earlier one found. */
+    void onListed(Map<String, Unsupported> listed, boolean complete) {
+        if (complete) {
+            groups.clear();
+        }
+        groups.putAll(listed);
+    }
+
+    void onShareOffset(String group) {
+        groups.remove(group);
+    }
+
+    /** Stores what has changed, and new groups under this topic. {@code done} also runs after a failure. */
+    void store(Uuid topicId, Consumer<Throwable> failed, Runnable done) {
+        rows.removeIf(key -> storedType(key).isEmpty());
+        Set<String> added = new HashSet<>(groups.keySet());
+        rows.forEach(key -> added.remove(key.group()));
+        added.forEach(group -> rows.add(SyncedOffsets.Key.ofShareRepeats(group, topicId)));
+        Map<SyncedOffsets.Key, Long> values = new HashMap<>();
+        for (SyncedOffsets.Key key : rows) {
+            Unsupported type = groups.get(key.group());
+            values.put(key, type == null ? ShareSync.NONE : type.code());
+        }
+        synced.put(values, failed, done);
+    }
+
+    /** The offsets of a streams group are synced during the upgrade. A share group needs a sync after it. */
+    List<Notice> notices() {
+        Map<String, Unsupported> waiting = new HashMap<>(groups);
+        if (mirror.cluster().hasFormat8()) {
+            waiting.values().removeIf(type -> type == Unsupported.STREAMS);
+        }
+        return notices(waiting, mirror.config().syncs().groups());
+    }
 
     public static List<Notice> deadLetterQueues(Collection<String> groups) {
         return groups.isEmpty()

@@ -97,9 +97,10 @@ public enum Remedy {
     CHOOSE_WRITER(
             "Restore it on the source after a drill, or start it by name on the destination if its applications have moved"),
     CHECK_UPSTREAM("Run `kagami mirrors check ...` on each upstream mirror, and drain a chain from its origin onwards"),
-    FINISH_GROUP_UPGRADE("Upgrade the remaining nodes before these applications move"),
+    FINISH_GROUP_UPGRADE(
+            "Finish the upgrade and wait for a sync before these applications move. After a failover, set the offsets of a share group before it starts"),
     COPY_ACKNOWLEDGEMENTS(
-            "Where a group has acknowledged nothing yet, set its start offset on the other cluster. For other groups, set groups.share.acknowledgements=true and grant CLUSTER_ACTION there"),
+            "Where a group has acknowledged nothing yet, set its start offset on the other cluster. Other groups repeat nothing with groups.share.acknowledgements=true and CLUSTER_ACTION there"),
     ALLOW_CLUSTER_ACTION("Grant it there, or set groups.share.acknowledgements=false"),
     WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
     SET_GROUP_CONFIGS(

@@ -102,7 +102,7 @@ public final class ShareOffsets {
             boolean withheld = admissions.mustWait(groupId, Set.of(at.topic()));
             Committed current = committed(held(groupId).get(at.topic(), at.partition()));
             Committed next = current == null && !withheld && isAdded(group, at)
-                    ? stored(ShareState.at(0))
+                    ? Committed.of(ShareState.at(0))
                     : each.next() != null && Objects.equals(current, each.expected()) ? each.next() : current;
             if (Objects.equals(next, current) || append(groupId, at, next, out)) {
                 held.put(at, new Held(next, withheld));
@@ -148,15 +148,11 @@ public final class ShareOffsets {
         }
     }
 
-    private static Committed stored(ShareState state) {
-        return new Committed(state.startOffset(), -1, state.metadata());
-    }
-
     /** Sets the state of a group without members, and creates the group if necessary. */
     public Outcome alter(long token, String groupId, Map<At, ShareState> states, long nowMs) {
         return decide(token, groupId, nowMs, out -> {
             Map<At, Committed> offsets = new LinkedHashMap<>();
-            states.forEach((at, state) -> offsets.put(at, state.startOffset() < 0 ? null : stored(state)));
+            states.forEach((at, state) -> offsets.put(at, state.startOffset() < 0 ? null : Committed.of(state)));
             return store(requireEmpty(shares.orNew(groupId)), offsets, out);
         });
     }

@@ -449,7 +449,9 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     }
 
     private boolean allNodesKnow(Key key) {
-        return key.isOffset() || cluster.image().brokers().hasFormat8();
+        return key.isOffset()
+                || key.isShareRepeats()
+                || cluster.image().brokers().hasFormat8();
     }
 
     @Override

@@ -8,6 +8,8 @@ import org.apache.kafka.common.message.AlterClientQuotasRequestData;
 import org.apache.kafka.common.message.AlterClientQuotasResponseData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsResponseData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
 import org.apache.kafka.common.message.CreateTopicsRequestData;
 import org.apache.kafka.common.message.CreateTopicsResponseData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
@@ -38,6 +40,18 @@ public final class Admin {
         request.topics().add(topic);
         client.sendToAny(request, CreateTopicsResponseData.class)
                 .topics()
+                .forEach(result -> RequestFailed.check(result.errorCode(), result.errorMessage()));
+    }
+
+    public void createPartitions(String topic, int count) {
+        var request = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+        request.topics()
+                .add(new CreatePartitionsRequestData.CreatePartitionsTopic()
+                        .setName(topic)
+                        .setCount(count)
+                        .setAssignments(null));
+        client.sendToAny(request, CreatePartitionsResponseData.class)
+                .results()
                 .forEach(result -> RequestFailed.check(result.errorCode(), result.errorMessage()));
     }
 

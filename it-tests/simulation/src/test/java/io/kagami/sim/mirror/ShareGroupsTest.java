@@ -3,14 +3,17 @@ package io.kagami.sim.mirror;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.broker.BrokerAccess;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.ShareMember;
 import io.kagami.sim.client.ShareMember.Delivery;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.Transactions;
+import io.kagami.sim.world.Node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -233,6 +236,53 @@ class ShareGroupsTest {
             assertThat(world.source.groups.configs.get("q"))
                     .containsEntry("share.auto.offset.reset", "latest")
                     .hasSize(allowed ? 2 : 1);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aHandoverStartsAnAddedPartitionAtZeroUnlessTheGroupRunsOnTheTarget(boolean runsOnTarget) {
+        simulateWhole(() -> {
+            acceptOnSource(0, 20);
+            ok(world.operator.drain("tin", 30_000));
+            world.applications.admin.createPartitions("tin", 2);
+            world.applications.produce("tin", 1);
+            ok(world.operator.push("tin"));
+            if (runsOnTarget) {
+                world.source.shares.active.put("q", "tin");
+            }
+            ok(world.operator.handOver("tin", 30_000));
+
+            assertThat(world.source.shares.state("q", "tin", 1).startOffset()).isEqualTo(runsOnTarget ? -1 : 0);
+            assertThat(world.source.shares.state("q", "tin", 0).isDone(19)).isTrue();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aGroupThatFormat7HasNotSyncedIsNamedUntilASyncReadsIt(boolean sourceReturns) {
+        simulateWhole(() -> {
+            world.source.stopAll();
+            acceptOnSource(0, 20);
+            Node node = world.world.node(1);
+            var type = SyncedOffsets.Key.ofShareRepeats("q", world.topic("tout").id());
+            node.process().call(() -> BrokerAccess.syncedOffsets(node.broker())
+                    .put(MirrorWorld.MIRROR, Map.of(type, 0L))
+                    .toCompletableFuture()
+                    .join());
+            world.crash(false);
+            if (sourceReturns) {
+                world.source.startAll();
+                world.awaitEqual();
+                world.run(5 * ROUND_MS);
+                world.source.stopAll();
+                world.crash(false);
+            }
+            failOver();
+
+            assertThat(Stops.receipt(world, "tin").differences())
+                    .filteredOn(StatusCode.SHARE_GROUPS.of("q").text()::equals)
+                    .hasSize(sourceReturns ? 0 : 1);
         });
     }
 

@@ -54,6 +54,10 @@ public final class SourceShareGroups {
         private int leaderEpoch;
         private final NavigableMap<Long, Entry> entries = new TreeMap<>();
 
+        public long startOffset() {
+            return start;
+        }
+
         public boolean isDone(long offset) {
             return offset < start
                     || (entries.containsKey(offset) && entries.get(offset).state() != Delivery.AVAILABLE);

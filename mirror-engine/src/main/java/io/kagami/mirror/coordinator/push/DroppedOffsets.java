@@ -2,7 +2,6 @@ package io.kagami.mirror.coordinator.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.Recreation;
@@ -77,24 +76,13 @@ final class DroppedOffsets {
         // A higher offset would skip the other records that this cluster has there.
         wanted.replaceAll((at, old) -> {
             long common = saved.commonOffsets().get(at.partition());
-            return old.offset() > common
-                    ? new Committed(
-                            common,
-                            -1,
-                            ShareState.isIn(old.metadata())
-                                    ? ShareState.at(common).metadata()
-                                    : "")
-                    : ShareState.isIn(old.metadata())
-                            ? new Committed(
-                                    old.offset(),
-                                    -1,
-                                    ShareState.parse(old.offset(), old.metadata())
-                                            .below(common)
-                                            .metadata())
-                            : old;
+            if (old.isShare()) {
+                return Committed.of(old.shareState().below(common));
+            }
+            return old.offset() > common ? new Committed(common, -1, "") : old;
         });
         return peers.groups()
-                .offsets(group, before.keySet())
+                .offsets(group, before.values().stream().anyMatch(Committed::isShare), before.keySet())
                 .thenCompose(current -> {
                     before.forEach((at, old) -> {
                         long offset = current.getOrDefault(at, old.offset());

@@ -36,6 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
@@ -133,14 +134,10 @@ final class HandoverGroups {
                                                 !groups.get(group).offsets().isEmpty())
                                         .toList(),
                                 GROUPS_AT_ONCE,
-                                group -> target.accepts(group, isShare(groups.get(group)))
+                                group -> target.accepts(group, groups.get(group).isShare())
                                         .thenApply(accepts -> accepts || refused.add(group)))))
                 .thenApply(all -> PushResults.naming(StatusCode.HANDOVER_GROUP_TYPES, refused)
                         .findAny());
-    }
-
-    private static boolean isShare(Standing standing) {
-        return standing.offsets().values().stream().anyMatch(own -> ShareState.isIn(own.metadata()));
     }
 
     /**
@@ -240,40 +237,80 @@ final class HandoverGroups {
 
     /** The offsets that the target must get. */
     private CompletableFuture<Map<At, Committed>> changes(String group, Standing standing) {
+        return changedOffsets(group, standing)
+                .thenCompose(changes -> unstarted(group, standing).thenApply(partitions -> {
+                    Map<At, Committed> all = new HashMap<>(changes);
+                    for (At at : partitions) {
+                        all.put(at, Committed.of(ShareState.at(0)));
+                        intend(group, at, new SeenOffset(-1, 0));
+                    }
+                    return all;
+                }));
+    }
+
+    private void intend(String group, At at, SeenOffset offset) {
+        intended.computeIfAbsent(at.topic(), any -> new HashMap<>())
+                .put(new GroupPartition(group, at.partition()), offset);
+    }
+
+    /**
+     * The partitions of a share group's topics for which neither cluster has an offset, such as one that was added while the group was empty. Kafka
+     * before 4.4 would start them at their end. A group with members on the target has started them already.
+     */
+    private CompletableFuture<List<At>> unstarted(String group, Standing standing) {
+        List<At> missing = standing.offsets().keySet().stream()
+                .filter(at -> standing.isShare())
+                .map(At::topic)
+                .distinct()
+                .flatMap(topic -> IntStream.range(
+                                0, pushed(topic).push().partitions().size())
+                        .mapToObj(partition -> new At(topic, partition)))
+                .filter(at -> !standing.offsets().containsKey(at))
+                .toList();
+        if (missing.isEmpty()) {
+            return completedFuture(missing);
+        }
+        return target.offsets(group, true, missing)
+                .thenCombine(target.hasMembers(group), (onTarget, members) -> missing.stream()
+                        .filter(at -> !members && !onTarget.containsKey(at))
+                        .toList());
+    }
+
+    private CompletableFuture<Map<At, Committed>> changedOffsets(String group, Standing standing) {
         Map<At, Committed> offsets = standing.offsets();
         if (offsets.isEmpty()) {
             return completedFuture(offsets);
         }
-        CompletableFuture<Boolean> whole = isShare(standing)
+        CompletableFuture<Boolean> whole = standing.isShare()
                 ? peers.client().cluster().shares().copiesAcknowledgements(group)
                 : completedFuture(false);
-        return target.offsets(group, offsets.keySet()).thenCombine(whole, (onTarget, withRanges) -> {
-            Map<At, Committed> changes = new HashMap<>();
-            offsets.keySet().forEach(at -> outcome(at.topic()).repeats().remove(group));
-            offsets.forEach((at, own) -> {
-                GroupPartition key = new GroupPartition(group, at.partition());
-                long found = onTarget.getOrDefault(at, -1L);
-                ShareState state = ShareState.parse(own.offset(), own.metadata());
-                boolean replaces = replaces(
-                        pushed(at.topic()),
-                        key,
-                        found,
-                        own.offset(),
-                        standing.beforeStop().contains(at));
-                boolean laterRanges = found == own.offset()
-                        && state.isLocalProgress()
-                        && !state.ranges().isEmpty();
-                if ((replaces || laterRanges) && !withRanges && state.doneCount() > 0) {
-                    outcome(at.topic()).repeats().merge(group, state.doneCount(), Long::sum);
-                }
-                if (replaces || (laterRanges && withRanges)) {
-                    changes.put(at, own);
-                    intended.computeIfAbsent(at.topic(), any -> new HashMap<>())
-                            .put(key, new SeenOffset(found, own.offset()));
-                }
-            });
-            return changes;
-        });
+        return target.offsets(group, standing.isShare(), offsets.keySet())
+                .thenCombine(whole, (onTarget, withRanges) -> {
+                    Map<At, Committed> changes = new HashMap<>();
+                    offsets.keySet().forEach(at -> outcome(at.topic()).repeats().remove(group));
+                    offsets.forEach((at, own) -> {
+                        GroupPartition key = new GroupPartition(group, at.partition());
+                        long found = onTarget.getOrDefault(at, -1L);
+                        ShareState state = own.shareState();
+                        boolean replaces = replaces(
+                                pushed(at.topic()),
+                                key,
+                                found,
+                                own.offset(),
+                                standing.beforeStop().contains(at));
+                        boolean laterRanges = found == own.offset()
+                                && state.isLocalProgress()
+                                && !state.ranges().isEmpty();
+                        if ((replaces || laterRanges) && !withRanges && state.doneCount() > 0) {
+                            outcome(at.topic()).repeats().merge(group, state.doneCount(), Long::sum);
+                        }
+                        if (replaces || (laterRanges && withRanges)) {
+                            changes.put(at, own);
+                            intend(group, at, new SeenOffset(found, own.offset()));
+                        }
+                    });
+                    return changes;
+                });
     }
 
     /** Decides for one offset of the target, and notes the outcome. */
@@ -388,7 +425,9 @@ final class HandoverGroups {
     CompletableFuture<List<Receipt.GroupReceipt>> onTarget(Set<String> different) {
         List<Receipt.GroupReceipt> rows = new ArrayList<>();
         return read().thenCompose(groups -> peers.flow().each(groups.keySet(), GROUPS_AT_ONCE, group -> target.offsets(
-                                group, groups.get(group).offsets().keySet())
+                                group,
+                                groups.get(group).isShare(),
+                                groups.get(group).offsets().keySet())
                         .exceptionallyCompose(HandoverGroups::noneIfRefused)
                         .thenAccept(found -> groups.get(group).offsets().forEach((at, own) -> {
                             if (found.containsKey(at)) {
