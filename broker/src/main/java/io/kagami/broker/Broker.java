@@ -277,7 +277,8 @@ public final class Broker implements AutoCloseable {
         repairs = wired.services().repairs();
         disks.connect(runningMirrors.calls());
         apis.set(wired.clients());
-        network.serve(wired.controller()::handle);
+        network.serve(
+                wired.controller()::handle, () -> cluster.image().brokers().hasFormat8());
         bound.writePorts();
         health.notReady("waiting to be unfenced by the controller quorum");
         member.serve(partitions, diskWatch::requiresFencing);

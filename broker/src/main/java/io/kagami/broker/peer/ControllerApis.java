@@ -22,6 +22,7 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BiFunction;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
@@ -48,6 +49,7 @@ final class ControllerApis {
     private final NettyControllerChannel channel;
     private final AtomicReference<BiFunction<Request, Session, CompletionStage<ApiMessage>>> admin =
             new AtomicReference<>();
+    private volatile BooleanSupplier upgraded = () -> false;
 
     ControllerApis(PeerSettings settings, Supplier<String> clusterId, NettyControllerChannel channel) {
         this.settings = settings;
@@ -55,7 +57,8 @@ final class ControllerApis {
         this.channel = channel;
     }
 
-    void serve(BiFunction<Request, Session, CompletionStage<ApiMessage>> handler) {
+    void serve(BiFunction<Request, Session, CompletionStage<ApiMessage>> handler, BooleanSupplier upgraded) {
+        this.upgraded = upgraded;
         admin.set(handler);
     }
 
@@ -70,8 +73,8 @@ final class ControllerApis {
                     .thenApply(response -> PrivateMessages.response(PrivateApi.POLL_NODE_MESSAGES, response));
         }
         if (request.body() instanceof ApiVersionsRequestData body) {
-            ApiVersionsResponseData versions =
-                    ApiVersionsAnswer.build(request.version(), body, clusterId.get(), settings.nodeId());
+            ApiVersionsResponseData versions = ApiVersionsAnswer.build(
+                    request.version(), body, clusterId.get(), settings.nodeId(), upgraded.getAsBoolean());
             versions.apiKeys().removeIf(api -> !isServed(api.apiKey()));
             return completedFuture(versions);
         }
