@@ -65,7 +65,10 @@ class UpgradeOfGroups {
         upgrade(1);
         cluster.makeCoordinator(MIRROR, 1);
         createShareGroup("during");
-        Eventually.succeeds(SOON, () -> assertThat(findings()).contains(SHARE_GROUPS, STREAMS_GROUPS));
+        Eventually.succeeds(SOON, () -> assertThat(findings())
+                .filteredOn(each -> each.is(StatusCode.SHARE_GROUPS))
+                .map(each -> each.values().get("groups"))
+                .containsExactly("before, during"));
         assertThat(hasFeatures()).isFalse();
 
         kafka.kill(1);
