@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.it.support.security.ClientProperties;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -20,12 +21,16 @@ import java.util.zip.CRC32C;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.admin.QuorumInfo;
 import org.apache.kafka.clients.admin.RaftVoterEndpoint;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.common.Node;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.junit.jupiter.api.Assertions;
 
 /**
@@ -279,15 +284,19 @@ public final class KagamiCluster implements AutoCloseable {
                 .orElseThrow(() -> new AssertionError("node " + id + " has no metric " + metric));
     }
 
-    /** Waits until the segment files of each partition hold the same bytes on all its replicas. Retention and compaction must not have run. */
+    /** Waits until the segment files of each partition hold the same bytes on all its replicas, from its log start offset on. Compaction must not have run. */
     public void assertReplicasIdentical() {
         Eventually.succeeds(SOON, () -> {
             for (TopicDescription topic : topics()) {
                 for (TopicPartitionInfo partition : topic.partitions()) {
-                    String log = topic.name() + "-" + partition.partition();
-                    Map<Integer, String> contents = new HashMap<>();
-                    for (int id : ids(partition.replicas())) {
-                        contents.put(id, content(node(id).data().resolve(log)));
+                    TopicPartition log = new TopicPartition(topic.name(), partition.partition());
+                    Map<Integer, String> contents = contents(log, partition.replicas(), 0);
+                    if (Set.copyOf(contents.values()).size() > 1) {
+                        // Each replica deletes its segments below the log start offset in its own time.
+                        long start = Fill.get(admin().listOffsets(Map.of(log, OffsetSpec.earliest()))
+                                        .partitionResult(log))
+                                .offset();
+                        contents = contents(log, partition.replicas(), start);
                     }
                     assertThat(Set.copyOf(contents.values()))
                             .as("replicas of %s: %s", log, contents)
@@ -297,8 +306,20 @@ public final class KagamiCluster implements AutoCloseable {
         });
     }
 
+    private Map<Integer, String> contents(TopicPartition log, List<Node> replicas, long fromOffset) throws IOException {
+        Map<Integer, String> contents = new HashMap<>();
+        for (int id : ids(replicas)) {
+            contents.put(id, content(node(id).data().resolve(log.toString()), fromOffset));
+        }
+        return contents;
+    }
+
     /** The size and checksum of a log's segments in order; replicas may roll at different offsets. */
     public static String content(Path log) throws IOException {
+        return content(log, 0);
+    }
+
+    private static String content(Path log, long fromOffset) throws IOException {
         CRC32C checksum = new CRC32C();
         long size = 0;
         try (Stream<Path> files = Files.list(log)) {
@@ -306,8 +327,16 @@ public final class KagamiCluster implements AutoCloseable {
                     .sorted()
                     .toList()) {
                 byte[] bytes = Files.readAllBytes(segment);
-                checksum.update(bytes);
-                size += bytes.length;
+                int skipped = 0;
+                for (RecordBatch batch :
+                        MemoryRecords.readableRecords(ByteBuffer.wrap(bytes)).batches()) {
+                    if (batch.lastOffset() >= fromOffset) {
+                        break;
+                    }
+                    skipped += batch.sizeInBytes();
+                }
+                checksum.update(bytes, skipped, bytes.length - skipped);
+                size += bytes.length - skipped;
             }
         }
         return size + " bytes, CRC " + Long.toHexString(checksum.getValue());
