@@ -152,6 +152,9 @@ class StartPositionIT {
         fill(source.bootstrap(), recopied, "delete");
         try (MirroringCluster cluster = new MirroringCluster("start-cluster", KagamiCluster.SHORT_SESSIONS)) {
             cluster.mirror("m", source, List.of(kept, recopied), "topics.start.position=" + (FIRST_MS + 15_000));
+            // Until the first batch arrives, the log starts at the position, which is inside that batch.
+            cluster.ask(
+                    1, operator -> operator.becomes("m", kept, 0, partition -> partition.destinationOffset() == 30));
             assertThat(committedOffsets(cluster.bootstrap(), kept, 20)).startsWith(10L);
             cluster.nodes().assertReplicasIdentical();
             cluster.ask(1, operator -> operator.done(PrivateApi.RECOVER_MIRROR_TOPICS, "m", recopied, "recopy"));
