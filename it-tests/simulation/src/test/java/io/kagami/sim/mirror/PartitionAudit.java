@@ -21,14 +21,17 @@ import io.kagami.sim.world.MachineProcess;
 import io.kagami.sim.world.Node;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -36,6 +39,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** Checks the replicas of one destination partition against the source, the ledger and the stored state. */
@@ -240,7 +244,7 @@ final class PartitionAudit {
                     () -> "gets " + added + " in epoch " + now.replica().leaderEpoch());
         }
         if (!known || (now.leads() && !compacted())) {
-            checkFollows(now.log().start(), previous, origin);
+            checkFollows(now.log(), previous, origin, restarted);
         }
         copied.put(added.next(), origin);
     }
@@ -257,7 +261,8 @@ final class PartitionAudit {
     }
 
     /** Walks back through the source's history to the previous batch of this log. */
-    private void checkFollows(long start, Stored previous, Batch added) {
+    private void checkFollows(ReplicaLog log, Stored previous, Batch added, boolean restarted) {
+        long start = log.start();
         Batch last = previous == null ? null : origin(previous);
         long from = previous == null ? start : previous.next();
         Batch at = added.before();
@@ -268,6 +273,7 @@ final class PartitionAudit {
             require(
                     at.removed()
                             || deleted
+                            || (restarted && compacted() && isObsolete(at, log))
                             || isReplacedWithoutTrace(at)
                             || auditor.stores().inLedger(topic.id(), number, Math.max(from, at.base()), at.next() - 1),
                     Invariant.NO_SILENT_GAP,
@@ -277,6 +283,21 @@ final class PartitionAudit {
                 from <= start || (at != null && at.same(last)) || (previous != null && isPadding(previous)),
                 Invariant.IDENTICAL_BATCHES,
                 () -> "has " + previous + " and gets " + added + " of another history");
+    }
+
+    /** Whether compaction may remove the whole batch. A node is not audited while it shuts down, but it still fetches and compacts. */
+    private static boolean isObsolete(Batch batch, ReplicaLog log) {
+        RecordBatch header =
+                MemoryRecords.readableRecords(ByteBuffer.wrap(batch.bytes())).firstBatch();
+        Collection<Stored> later = log.batches().tailMap(batch.next()).values();
+        Set<ByteBuffer> keys = new HashSet<>();
+        header.forEach(row -> keys.add(row.key()));
+        later.stream()
+                .filter(each -> !each.header().isControlBatch()
+                        && abortMarker(each.header(), later).isEmpty())
+                .forEach(each -> each.header().forEach(row -> keys.remove(row.key())));
+        return !header.isControlBatch()
+                && (keys.isEmpty() || abortMarker(header, later).isPresent());
     }
 
     /** The documented limit: the source replaced mirrored batches, and has deleted everything that could have been compared. */
@@ -380,18 +401,20 @@ final class PartitionAudit {
 
     /** Compaction removes such a batch, so the next alignment must copy it again. */
     private boolean isAbortedByStop(Stored batch, List<Stored> log) {
-        return batch.header().isTransactional()
-                && log.stream()
-                        .filter(marker -> marker.base() >= batch.next()
-                                && marker.header().isControlBatch()
-                                && marker.header().producerId()
-                                        == batch.header().producerId())
-                        .findFirst()
-                        .filter(this::isOwnMarker)
-                        .filter(marker -> ControlRecordType.parse(
+        return abortMarker(batch.header(), log).filter(this::isOwnMarker).isPresent();
+    }
+
+    private static Optional<Stored> abortMarker(RecordBatch batch, Collection<Stored> log) {
+        return log.stream()
+                .filter(marker -> batch.isTransactional()
+                        && marker.base() >= batch.nextOffset()
+                        && marker.header().isControlBatch()
+                        && marker.header().producerId() == batch.producerId())
+                .findFirst()
+                .filter(marker -> marker.header().iterator().hasNext()
+                        && ControlRecordType.parse(
                                         marker.header().iterator().next().key())
-                                == ControlRecordType.ABORT)
-                        .isPresent();
+                                == ControlRecordType.ABORT);
     }
 
     private void checkTruncation(List<Stored> gone, long from) {
