@@ -65,7 +65,7 @@ class ShareGroupsIT {
                 "share-groups",
                 KAFKA,
                 Map.of("group.share.min.heartbeat.interval.ms", "1000", "group.share.heartbeat.interval.ms", "1000"));
-        clusters.allow(MIRROR_USER, "TOPIC *", "READ", "DESCRIBE_CONFIGS", "WRITE", "ALTER_CONFIGS");
+        clusters.allow(MIRROR_USER, "TOPIC *", "READ", "DESCRIBE_CONFIGS", "WRITE", "ALTER", "ALTER_CONFIGS");
         clusters.allow(MIRROR_USER, "GROUP *", "READ", "DESCRIBE_CONFIGS");
         clusters.allow(MIRROR_USER, "CLUSTER kafka-cluster", "ALTER");
         for (String resource : List.of("TOPIC *", "GROUP *")) {
