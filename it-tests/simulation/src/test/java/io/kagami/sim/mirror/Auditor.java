@@ -182,8 +182,9 @@ public final class Auditor {
         }
     }
 
-    private boolean isDown(int nodeId) {
-        return world.nodes().stream().anyMatch(node -> node.id() == nodeId && !node.running());
+    /** A node is not audited while it shuts down, although it still leads. */
+    private boolean isUnaudited(int nodeId) {
+        return world.nodes().stream().anyMatch(node -> node.id() == nodeId && !node.ready());
     }
 
     private void look(Node node, List<Sighting> sightings) {
@@ -218,7 +219,7 @@ public final class Auditor {
                     stores.follow(new TopicPartition(topic.name(), number), log);
                     statesFollowed += topic.name().equals(OwnTopics.MIRROR_STATE) ? 1 : 0;
                 } else if (topic.name().equals(OwnTopics.MIRROR_LEDGER)
-                        && isDown(topic.partition(number).leader())) {
+                        && isUnaudited(topic.partition(number).leader())) {
                     // The leader may have acknowledged entries since the last audit.
                     stores.catchUp(new TopicPartition(topic.name(), number), log);
                 }
