@@ -93,7 +93,8 @@ final class StepAudit {
         PartitionImage image = leader.image();
         long highWatermark = state.watermarks().high();
         Committed before = committed.put(leader.id(), new Committed(image.leaderEpoch(), highWatermark));
-        if (before != null && before.leaderEpoch() == image.leaderEpoch() && before.highWatermark() < highWatermark) {
+        boolean risen = before != null && before.highWatermark() < highWatermark;
+        if (risen && before.leaderEpoch() == image.leaderEpoch()) {
             checkAcknowledged(state, leader);
         }
         for (Node node : nodes) {
@@ -111,6 +112,7 @@ final class StepAudit {
                     .map(Replica.class::cast)
                     .filter(replica -> replica.readable() && replica.renewals() == 0 && replica.settled())
                     .filter(replica -> replica.view().endOffset() < highWatermark)
+                    .filter(replica -> risen || !isTruncatedIntoGap(replica, image))
                     .ifPresent(replica -> require(
                             !image.equals(replica.role().image()),
                             Invariant.DURABILITY,
@@ -118,6 +120,13 @@ final class StepAudit {
                                     + highWatermark + ", but ends at "
                                     + replica.view().endOffset() + " on " + node + ": " + leader));
         }
+    }
+
+    /** A mirror's truncation ends a log at its last batch, which is below the leader's if only this replica has compacted that one away. */
+    private static boolean isTruncatedIntoGap(Replica replica, PartitionImage image) {
+        return image.mirroring().readOnly()
+                && replica.view().compactedTo() > replica.view().startOffset()
+                && replica.view().compactedTo() >= replica.view().endOffset();
     }
 
     /** The high watermark has just risen. */
