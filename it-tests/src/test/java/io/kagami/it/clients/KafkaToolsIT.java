@@ -272,7 +272,7 @@ class KafkaToolsIT {
         }
         if (marked(command, '~')) {
             lines = lines.map(line ->
-                    line.replaceAll("\\d+", "N").replaceAll("N\\.N", "N").replaceAll(" +", " "));
+                    line.replaceAll("\\d+", "N").replaceAll("N\\.N", "N").replaceAll("\\h+", " "));
         }
         return "exit code " + result.exitCode() + "\n" + lines.collect(Collectors.joining("\n"));
     }
