@@ -255,7 +255,7 @@ final class HandoverGroups {
 
     /**
      * The partitions of a share group's topics for which neither cluster has an offset, such as one that was added while the group was empty. Kafka
-     * before 4.4 would start them at their end. A group with members on the target has started them already.
+     * 4.2 would start them at their end. A group with members on the target has started them already.
      */
     private CompletableFuture<List<At>> unstarted(String group, Standing standing) {
         List<At> missing = standing.offsets().keySet().stream()
