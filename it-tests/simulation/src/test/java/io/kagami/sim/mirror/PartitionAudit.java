@@ -244,7 +244,7 @@ final class PartitionAudit {
                     () -> "gets " + added + " in epoch " + now.replica().leaderEpoch());
         }
         if (!known || (now.leads() && !compacted())) {
-            checkFollows(now.log(), previous, origin, restarted);
+            checkFollows(now.log(), previous, origin);
         }
         copied.put(added.next(), origin);
     }
@@ -261,7 +261,7 @@ final class PartitionAudit {
     }
 
     /** Walks back through the source's history to the previous batch of this log. */
-    private void checkFollows(ReplicaLog log, Stored previous, Batch added, boolean restarted) {
+    private void checkFollows(ReplicaLog log, Stored previous, Batch added) {
         long start = log.start();
         Batch last = previous == null ? null : origin(previous);
         long from = previous == null ? start : previous.next();
@@ -273,7 +273,7 @@ final class PartitionAudit {
             require(
                     at.removed()
                             || deleted
-                            || (restarted && compacted() && isObsolete(at, log))
+                            || (at.next() <= log.compactedTo() && isObsolete(at, log))
                             || isReplacedWithoutTrace(at)
                             || auditor.stores().inLedger(topic.id(), number, Math.max(from, at.base()), at.next() - 1),
                     Invariant.NO_SILENT_GAP,
@@ -285,7 +285,7 @@ final class PartitionAudit {
                 () -> "has " + previous + " and gets " + added + " of another history");
     }
 
-    /** Whether compaction may remove the whole batch. A node is not audited while it shuts down, but it still fetches and compacts. */
+    /** Whether compaction may remove the whole batch. A node can fetch and compact it between two audits. */
     private static boolean isObsolete(Batch batch, ReplicaLog log) {
         RecordBatch header =
                 MemoryRecords.readableRecords(ByteBuffer.wrap(batch.bytes())).firstBatch();

@@ -59,6 +59,10 @@ public final class ReplicaLog {
         return view.endOffset();
     }
 
+    long compactedTo() {
+        return view.compactedTo();
+    }
+
     /** How often batches were seen to leave the end, by a truncation or a power loss. */
     public int truncations() {
         return truncations;
