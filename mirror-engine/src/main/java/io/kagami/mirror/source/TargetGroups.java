@@ -55,9 +55,19 @@ public final class TargetGroups {
 
     /** For a group of any type. */
     public CompletableFuture<Boolean> hasMembers(String group) {
+        return describe(group).thenApply(result -> hasMembers(result));
+    }
+
+    /** The topics of the group's members. It is empty if the target does not show them. */
+    public CompletableFuture<Set<String>> subscriptions(String group) {
+        return describe(group)
+                .thenApply(result ->
+                        hasMembers(result) ? SourceMembers.Members.of(result).topics() : Set.of());
+    }
+
+    private CompletableFuture<Result<GroupDescription>> describe(String group) {
         return onCoordinator(group, coordinator -> GroupCalls.describe(coordinator, List.of(group)))
-                .handle((results, failure) ->
-                        hasMembers(failure == null ? results.get(group) : Result.failed(failure)));
+                .handle((results, failure) -> failure == null ? results.get(group) : Result.failed(failure));
     }
 
     /** Whether the target could take the offsets of a share group, or those of any other type, under this group ID. True if it does not tell. */

@@ -26,6 +26,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -237,15 +238,37 @@ final class HandoverGroups {
 
     /** The offsets that the target must get. */
     private CompletableFuture<Map<At, Committed>> changes(String group, Standing standing) {
-        return changedOffsets(group, standing)
-                .thenCompose(changes -> unstarted(group, standing).thenApply(partitions -> {
-                    Map<At, Committed> all = new HashMap<>(changes);
-                    for (At at : partitions) {
-                        all.put(at, Committed.of(ShareState.at(0)));
-                        intend(group, at, new SeenOffset(-1, 0));
-                    }
-                    return all;
-                }));
+        if (standing.offsets().isEmpty()) {
+            return completedFuture(Map.of());
+        }
+        Set<At> partitions = new LinkedHashSet<>(standing.offsets().keySet());
+        if (standing.isShare()) {
+            partitions.addAll(allPartitions(standing));
+        }
+        CompletableFuture<Boolean> whole = standing.isShare()
+                ? peers.client().cluster().shares().copiesAcknowledgements(group)
+                : completedFuture(false);
+        return target.offsets(group, standing.isShare(), partitions)
+                .thenCompose(onTarget ->
+                        whole.thenCombine(unstarted(group, standing, partitions, onTarget), (withRanges, unstarted) -> {
+                            Map<At, Committed> changes = changedOffsets(group, standing, onTarget, withRanges);
+                            for (At at : unstarted) {
+                                changes.put(at, Committed.of(ShareState.at(0)));
+                                intend(group, at, new SeenOffset(-1, 0));
+                            }
+                            return changes;
+                        }));
+    }
+
+    /** Of the topics for which the group has an offset. */
+    private List<At> allPartitions(Standing standing) {
+        return standing.offsets().keySet().stream()
+                .map(At::topic)
+                .distinct()
+                .flatMap(topic -> IntStream.range(
+                                0, pushed(topic).push().partitions().size())
+                        .mapToObj(partition -> new At(topic, partition)))
+                .toList();
     }
 
     private void intend(String group, At at, SeenOffset offset) {
@@ -254,63 +277,47 @@ final class HandoverGroups {
     }
 
     /**
-     * The partitions of a share group's topics for which neither cluster has an offset, such as one that was added while the group was empty. Kafka
-     * 4.2 would start them at their end. A group with members on the target has started them already.
+     * The partitions for which neither cluster has an offset, such as one that was added while a share group was empty. Kafka 4.2 would start them at
+     * their end. Members that subscribe to the topic on the target have started them already.
      */
-    private CompletableFuture<List<At>> unstarted(String group, Standing standing) {
-        List<At> missing = standing.offsets().keySet().stream()
-                .filter(at -> standing.isShare())
-                .map(At::topic)
-                .distinct()
-                .flatMap(topic -> IntStream.range(
-                                0, pushed(topic).push().partitions().size())
-                        .mapToObj(partition -> new At(topic, partition)))
-                .filter(at -> !standing.offsets().containsKey(at))
+    private CompletableFuture<List<At>> unstarted(
+            String group, Standing standing, Set<At> partitions, Map<At, Long> onTarget) {
+        List<At> missing = partitions.stream()
+                .filter(at -> !standing.offsets().containsKey(at) && !onTarget.containsKey(at))
                 .toList();
-        if (missing.isEmpty()) {
-            return completedFuture(missing);
-        }
-        return target.offsets(group, true, missing)
-                .thenCombine(target.hasMembers(group), (onTarget, members) -> missing.stream()
-                        .filter(at -> !members && !onTarget.containsKey(at))
+        return missing.isEmpty()
+                ? completedFuture(missing)
+                : target.subscriptions(group).thenApply(subscribed -> missing.stream()
+                        .filter(at -> !subscribed.contains(at.topic()))
                         .toList());
     }
 
-    private CompletableFuture<Map<At, Committed>> changedOffsets(String group, Standing standing) {
-        Map<At, Committed> offsets = standing.offsets();
-        if (offsets.isEmpty()) {
-            return completedFuture(offsets);
-        }
-        CompletableFuture<Boolean> whole = standing.isShare()
-                ? peers.client().cluster().shares().copiesAcknowledgements(group)
-                : completedFuture(false);
-        return target.offsets(group, standing.isShare(), offsets.keySet())
-                .thenCombine(whole, (onTarget, withRanges) -> {
-                    Map<At, Committed> changes = new HashMap<>();
-                    offsets.keySet().forEach(at -> outcome(at.topic()).repeats().remove(group));
-                    offsets.forEach((at, own) -> {
-                        GroupPartition key = new GroupPartition(group, at.partition());
-                        long found = onTarget.getOrDefault(at, -1L);
-                        ShareState state = own.shareState();
-                        boolean replaces = replaces(
-                                pushed(at.topic()),
-                                key,
-                                found,
-                                own.offset(),
-                                standing.beforeStop().contains(at));
-                        boolean laterRanges = found == own.offset()
-                                && state.isLocalProgress()
-                                && !state.ranges().isEmpty();
-                        if ((replaces || laterRanges) && !withRanges && state.doneCount() > 0) {
-                            outcome(at.topic()).repeats().merge(group, state.doneCount(), Long::sum);
-                        }
-                        if (replaces || (laterRanges && withRanges)) {
-                            changes.put(at, own);
-                            intend(group, at, new SeenOffset(found, own.offset()));
-                        }
-                    });
-                    return changes;
-                });
+    private Map<At, Committed> changedOffsets(
+            String group, Standing standing, Map<At, Long> onTarget, boolean withRanges) {
+        Map<At, Committed> changes = new HashMap<>();
+        standing.offsets().keySet().forEach(at -> outcome(at.topic()).repeats().remove(group));
+        standing.offsets().forEach((at, own) -> {
+            GroupPartition key = new GroupPartition(group, at.partition());
+            long found = onTarget.getOrDefault(at, -1L);
+            ShareState state = own.shareState();
+            boolean replaces = replaces(
+                    pushed(at.topic()),
+                    key,
+                    found,
+                    own.offset(),
+                    standing.beforeStop().contains(at));
+            boolean laterRanges = found == own.offset()
+                    && state.isLocalProgress()
+                    && !state.ranges().isEmpty();
+            if ((replaces || laterRanges) && !withRanges && state.doneCount() > 0) {
+                outcome(at.topic()).repeats().merge(group, state.doneCount(), Long::sum);
+            }
+            if (replaces || (laterRanges && withRanges)) {
+                changes.put(at, own);
+                intend(group, at, new SeenOffset(found, own.offset()));
+            }
+        });
+        return changes;
     }
 
     /** Decides for one offset of the target, and notes the outcome. */
