@@ -243,9 +243,9 @@ final class GroupSync {
         return lastProblems;
     }
 
-    /** Selected groups that cannot continue on the destination as they are. They may consume any topic. */
-    List<Notice> unsynced() {
-        List<Notice> notes = new ArrayList<>(unsupported.notices());
+    /** Selected groups that cannot continue on the destination as they are. They may consume any of these topics. */
+    List<Notice> unsynced(Collection<String> topics) {
+        List<Notice> notes = new ArrayList<>(unsupported.notices(topics));
         Set<String> denied = source.faults().deniedGroups();
         if (!denied.isEmpty()) {
             notes.add(StatusCode.GROUPS_DENIED.of(Texts.named(denied, Printable::of)));
@@ -260,7 +260,7 @@ final class GroupSync {
 
     /** Why the topic's offsets may differ from the source's in ways that no comparison shows. */
     List<Notice> differences(String topic) {
-        List<Notice> notes = new ArrayList<>(unsynced());
+        List<Notice> notes = new ArrayList<>(unsynced(List.of(topic)));
         notes.addAll(refused(List.of(topic)));
         notes.addAll(repeats(List.of(topic)));
         // A drain has synced the offsets, perhaps under an earlier coordinator.
@@ -504,7 +504,6 @@ final class GroupSync {
                     coverage.onRead(key(group, at), value);
                     if (offsets.shares().containsKey(at)) {
                         shares.onOffset(group, at, value);
-                        unsupported.onShareOffset(group);
                     }
                 });
                 if (!offsets.errors().isEmpty()
@@ -795,13 +794,16 @@ final class GroupSync {
                 ended.accept(this);
                 return;
             }
-            unsupported.onListed(listed, complete);
+            Map<String, Uuid> covered = new HashMap<>(topics);
+            notMirrored.forEach(at -> covered.remove(at.topic()));
             List<Uuid> inSync = topics.keySet().stream()
                     .filter(topic -> !problems.hasAny(topic))
                     .map(topics::get)
                     .toList();
-            unsupported.store(
-                    topics.values().iterator().next(),
+            unsupported.endRound(
+                    listed,
+                    complete,
+                    covered.values(),
                     this::notStored,
                     () -> refused.endRound(inSync, this::notStored, this::expire));
         }

@@ -323,7 +323,7 @@ public final class Syncs {
                 Severity.WARNING,
                 FindingKind.GROUP_OFFSETS,
                 comparison.differences(topics, row -> row.isExpected()));
-        add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.unsynced());
+        add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.unsynced(topics));
         add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.repeats(topics));
         add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.deadLetterQueues(topics));
         add(findings, Severity.ERROR, FindingKind.GROUP_OFFSETS, groupSync.refused(topics));
@@ -398,7 +398,7 @@ public final class Syncs {
         if (!topics.isEmpty()) {
             // While a topic is mirrored, a clamped offset is ordinary lag.
             differences.addAll(comparison.differences(topics, row -> row.difference() != GroupDifference.CLAMPED));
-            differences.addAll(groupSync.unsynced());
+            differences.addAll(groupSync.unsynced(topics));
             differences.addAll(groupSync.repeats(topics));
             differences.addAll(groupConfigs.deadLetterQueues(topics));
             differences.addAll(groupConfigs.differences(topics));

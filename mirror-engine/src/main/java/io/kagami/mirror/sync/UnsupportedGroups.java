@@ -3,6 +3,7 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceGroups.Unsupported;
 import io.kagami.protocol.Printable;
@@ -33,6 +34,9 @@ public final class UnsupportedGroups {
     private final Map<String, Unsupported> groups = new HashMap<>();
     private final Set<SyncedOffsets.Key> rows = new HashSet<>();
 
+    /** The topics that this coordinator has synced since the upgrade, while any group was named. */
+    private final Set<Uuid> read = new HashSet<>();
+
     UnsupportedGroups(MirrorContext mirror, SyncedGroups synced) {
         this.mirror = mirror;
         this.synced = synced;
@@ -57,24 +61,49 @@ public final class UnsupportedGroups {
                 .findAny();
     }
 
-    /** An incomplete listing does not disprove what an earlier one found. */
-    void onListed(Map<String, Unsupported> listed, boolean complete) {
+    /**
+     * Stores what a round has changed. A share group stays named until each mirrored topic has had a sync after the upgrade, which a paused one has
+     * not. {@code done} also runs after a failure.
+     *
+     * @param complete whether the listing disproves what an earlier one found
+     * @param covered the topics of which the round has read all partitions
+     */
+    void endRound(
+            Map<String, Unsupported> listed,
+            boolean complete,
+            Collection<Uuid> covered,
+            Consumer<Throwable> failed,
+            Runnable done) {
+        if (groups.isEmpty() && listed.isEmpty() && rows.isEmpty()) {
+            done.run();
+            return;
+        }
+        boolean upgraded = listed.isEmpty() && mirror.cluster().hasFormat8();
+        if (complete && upgraded) {
+            read.addAll(covered);
+        }
+        List<Uuid> unread = mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.role().isMirrored())
+                .map(LocalTopic::topicId)
+                .filter(id -> !read.contains(id))
+                .toList();
         if (complete) {
-            groups.clear();
+            groups.values().removeIf(type -> !upgraded || unread.isEmpty() || type == Unsupported.STREAMS);
         }
         groups.putAll(listed);
+        store(unread, failed, done);
     }
 
-    void onShareOffset(String group) {
-        groups.remove(group);
-    }
-
-    /** Stores what has changed, and new groups under this topic. {@code done} also runs after a failure. */
-    void store(Uuid topicId, Consumer<Throwable> failed, Runnable done) {
+    /** A new row goes under one of these topics, where it must not replace a count of repeats. */
+    private void store(List<Uuid> unread, Consumer<Throwable> failed, Runnable done) {
         rows.removeIf(key -> storedType(key).isEmpty());
         Set<String> added = new HashSet<>(groups.keySet());
         rows.forEach(key -> added.remove(key.group()));
-        added.forEach(group -> rows.add(SyncedOffsets.Key.ofShareRepeats(group, topicId)));
+        added.forEach(group -> unread.stream()
+                .map(id -> SyncedOffsets.Key.ofShareRepeats(group, id))
+                .filter(key -> !ShareSync.hasRepeats(mirror, key))
+                .findFirst()
+                .ifPresent(rows::add));
         Map<SyncedOffsets.Key, Long> values = new HashMap<>();
         for (SyncedOffsets.Key key : rows) {
             Unsupported type = groups.get(key.group());
@@ -83,11 +112,20 @@ public final class UnsupportedGroups {
         synced.put(values, failed, done);
     }
 
-    /** The offsets of a streams group are synced during the upgrade. A share group needs a sync after it. */
-    List<Notice> notices() {
+    /** The offsets of a streams group are synced during the upgrade. A share group needs a sync of each of these topics after it. */
+    List<Notice> notices(Collection<String> topics) {
         Map<String, Unsupported> waiting = new HashMap<>(groups);
-        if (mirror.cluster().hasFormat8()) {
-            waiting.values().removeIf(type -> type == Unsupported.STREAMS);
+        if (!waiting.isEmpty() && mirror.cluster().hasFormat8()) {
+            List<Set<String>> withOffsets = topics.stream()
+                    .filter(name -> mirror.cluster()
+                            .topic(name)
+                            .filter(topic -> !read.contains(topic.topicId()))
+                            .isPresent())
+                    .map(name -> synced.groupsOf(List.of(name)))
+                    .toList();
+            waiting.entrySet()
+                    .removeIf(each -> each.getValue() == Unsupported.STREAMS
+                            || withOffsets.stream().allMatch(ofTopic -> ofTopic.contains(each.getKey())));
         }
         return notices(waiting, mirror.config().syncs().groups());
     }

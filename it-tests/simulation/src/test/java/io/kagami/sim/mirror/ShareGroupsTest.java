@@ -239,15 +239,34 @@ class ShareGroupsTest {
         });
     }
 
+    private void pushWithAddedPartition() {
+        acceptOnSource(0, 20);
+        ok(world.operator.drain("tin", 30_000));
+        world.applications.admin.createPartitions("tin", 2);
+        world.applications.produce("tin", 1);
+        ok(world.operator.push("tin"));
+    }
+
+    @Test
+    void aHandoverOfAnAddedPartitionWaitsForMembersThatReadAnotherTopicOnTheTarget() {
+        simulateWhole(() -> {
+            pushWithAddedPartition();
+            world.source.shares.active.put("q", "tout");
+
+            assertThat(Operator.errorOf(world.operator.handOver("tin", 8_000))).isNotZero();
+            assertThat(world.writable("tin", 1)).isTrue();
+
+            world.source.shares.active.clear();
+            ok(world.operator.handOver("tin", 30_000));
+            assertThat(world.source.shares.state("q", "tin", 1).startOffset()).isZero();
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aHandoverStartsAnAddedPartitionAtZeroUnlessTheGroupRunsOnTheTarget(boolean runsOnTarget) {
         simulateWhole(() -> {
-            acceptOnSource(0, 20);
-            ok(world.operator.drain("tin", 30_000));
-            world.applications.admin.createPartitions("tin", 2);
-            world.applications.produce("tin", 1);
-            ok(world.operator.push("tin"));
+            pushWithAddedPartition();
             if (runsOnTarget) {
                 world.source.shares.active.put("q", "tin");
             }
@@ -258,19 +277,53 @@ class ShareGroupsTest {
         });
     }
 
+    /** Stores the row with which format 7 names a share group. */
+    private void restartAfterFormat7() {
+        Node node = world.world.node(1);
+        var type = SyncedOffsets.Key.ofShareRepeats("q", world.topic("tout").id());
+        node.process().call(() -> BrokerAccess.syncedOffsets(node.broker())
+                .put(MirrorWorld.MIRROR, Map.of(type, 0L))
+                .toCompletableFuture()
+                .join());
+        world.crash(false);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aTopicThatIsPausedThroughTheUpgradeNamesTheGroupUntilItIsSynced(boolean resumed) {
+        simulate(Map.of(), () -> {
+            ok(world.operator.pause("tin"));
+            world.source.stopAll();
+            acceptOnSource(0, 20);
+            world.source.shares.state("q", "tout", 0);
+            restartAfterFormat7();
+            world.source.startAll();
+            world.run(10 * ROUND_MS);
+            if (resumed) {
+                ok(world.operator.resume("tin"));
+                world.run(5 * ROUND_MS);
+            }
+            world.source.stopAll();
+            world.crash(false);
+            failOver();
+
+            String unsynced = StatusCode.SHARE_GROUPS.of("q").text();
+            assertThat(Stops.receipt(world, "tin").differences())
+                    .filteredOn(unsynced::equals)
+                    .hasSize(resumed ? 0 : 1);
+            assertThat(Stops.receipt(world, "tout").differences())
+                    .contains(StatusCode.SHARE_REPEATS.of(1, "q").text())
+                    .doesNotContain(unsynced);
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     void aGroupThatFormat7HasNotSyncedIsNamedUntilASyncReadsIt(boolean sourceReturns) {
         simulateWhole(() -> {
             world.source.stopAll();
             acceptOnSource(0, 20);
-            Node node = world.world.node(1);
-            var type = SyncedOffsets.Key.ofShareRepeats("q", world.topic("tout").id());
-            node.process().call(() -> BrokerAccess.syncedOffsets(node.broker())
-                    .put(MirrorWorld.MIRROR, Map.of(type, 0L))
-                    .toCompletableFuture()
-                    .join());
-            world.crash(false);
+            restartAfterFormat7();
             if (sourceReturns) {
                 world.source.startAll();
                 world.awaitEqual();
