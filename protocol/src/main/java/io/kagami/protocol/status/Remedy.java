@@ -100,7 +100,7 @@ public enum Remedy {
     FINISH_GROUP_UPGRADE(
             "Finish the upgrade and wait for a sync before these applications move. After a failover, set the offsets of a share group before it starts"),
     COPY_ACKNOWLEDGEMENTS(
-            "Where a group has acknowledged nothing yet, set its start offset on the other cluster. Other groups repeat nothing with groups.share.acknowledgements=true and CLUSTER_ACTION there"),
+            "Where a group has acknowledged nothing yet, set its start offset on the other cluster. For other groups, groups.share.acknowledgements=true and CLUSTER_ACTION there avoid these repeats"),
     ALLOW_CLUSTER_ACTION("Grant it there, or set groups.share.acknowledgements=false"),
     WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
     SET_GROUP_CONFIGS(
