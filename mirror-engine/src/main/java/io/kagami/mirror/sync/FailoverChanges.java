@@ -5,7 +5,6 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -80,8 +79,7 @@ public final class FailoverChanges {
                             if (there < 0) {
                                 byTopic.get(at.topic()).destinationOnly().add(group);
                             } else if (there != committed.offset()
-                                    || ShareState.parse(committed.offset(), committed.metadata())
-                                            .isLocalProgress()) {
+                                    || committed.shareState().isLocalProgress()) {
                                 byTopic.get(at.topic()).moved().add(group);
                             }
                         });

@@ -151,9 +151,9 @@ final class OffsetClamp {
         }
         boolean follows = !standing.subscribed().contains(part.id().topic()) && !part.neverAligned() && selected;
         long offset = GroupRules.atStop(last, current.offset(), follows, part.mirroredEnd(), log);
-        ShareState share = ShareState.parse(current.offset(), current.metadata());
+        ShareState share = current.shareState();
         There back = covered.target(part.id().topic(), key)
-                .map(target -> ShareState.isIn(current.metadata())
+                .map(target -> current.isShare()
                         ? ShareState.parse(target.offset(), target.metadata()).toOffset()
                         : target)
                 .filter(target -> follows

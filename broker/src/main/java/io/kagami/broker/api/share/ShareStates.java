@@ -44,6 +44,6 @@ record ShareStates(GroupCoordinator coordinator) {
     /** Null if the group has no offset there. */
     static ShareState of(Map<At, Committed> offsets, At at) {
         Committed committed = offsets.get(at);
-        return committed == null ? null : ShareState.parse(committed.offset(), committed.metadata());
+        return committed == null ? null : committed.shareState();
     }
 }

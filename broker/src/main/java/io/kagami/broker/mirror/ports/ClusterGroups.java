@@ -8,7 +8,6 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.mirror.shard.ShardBatcher;
 import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.rpc.NodeCalls;
-import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
@@ -213,11 +212,7 @@ public final class ClusterGroups implements LocalGroups {
         At at = new At(topic, partition);
         return committed(topic, partition)
                 .thenCompose(groups -> Tasks.all(groups.entrySet().stream()
-                        .filter(group -> ShareState.parse(
-                                                group.getValue().offset(),
-                                                group.getValue().metadata())
-                                        .endOffset()
-                                > toOffset)
+                        .filter(group -> group.getValue().shareState().endOffset() > toOffset)
                         .map(group -> OffsetsTopic.partitionOf(group.getKey(), shards()))
                         .distinct()
                         .map(shard -> router.call(
