@@ -93,6 +93,14 @@ public interface LogView {
         return Optional.empty();
     }
 
+    /**
+     * As {@link #read}, for a reader that gets the batches with their CRCs. It verifies all headers, but trusts a CRC that was checked since the last
+     * checkpoint, because that batch is in the page cache.
+     */
+    default Optional<LogSlice> readForConsumer(long offset, long upperOffset, int bytesMax, boolean atLeastOne) {
+        return read(offset, upperOffset, bytesMax, atLeastOne);
+    }
+
     /** As {@link #read}, but it also verifies batches that were written since the last checkpoint. */
     default Optional<LogSlice> readVerified(long offset, long upperOffset, int bytesMax, boolean atLeastOne) {
         return read(offset, upperOffset, bytesMax, atLeastOne);

@@ -4,10 +4,15 @@ import io.kagami.log.segment.Segment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** A range of one segment file and one lease on the segment. */
 final class SegmentSlice implements LogSlice {
+    private static final Logger LOG = LoggerFactory.getLogger(SegmentSlice.class);
+
     private final Segment segment;
     private final FileChannel channel;
     private final long position;
@@ -46,6 +51,24 @@ final class SegmentSlice implements LogSlice {
     @Override
     public long firstBatchOffset() {
         return firstBatchOffset;
+    }
+
+    @Override
+    public Optional<Runnable> readAhead() {
+        int end = (int) position + sizeInBytes;
+        if (!segment.integrity().isCold(end)) {
+            return Optional.empty();
+        }
+        return Optional.of(() -> {
+            try {
+                segment.integrity().readAhead(end, sizeInBytes);
+            } catch (IOException e) {
+                LOG.atDebug()
+                        .addKeyValue("segment", segment.path())
+                        .setCause(e)
+                        .log("A read-ahead has failed; the next fetch reports the cause if it persists");
+            }
+        });
     }
 
     @Override

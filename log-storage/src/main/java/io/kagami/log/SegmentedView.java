@@ -30,6 +30,14 @@ final class SegmentedView implements LogView {
     private static final ThreadLocal<ByteBuffer> WINDOW =
             ThreadLocal.withInitial(() -> ByteBuffer.allocateDirect(4096));
 
+    /** The batches whose CRCs a read checks. Cold ones are from before the last checkpoint. */
+    private enum Check {
+        ALL,
+        COLD,
+        /** Each cold batch once between two checkpoints. */
+        COLD_ONCE
+    }
+
     private final LogName name;
     private final SegmentList segments;
     private final int lastSegmentBytes;
@@ -223,17 +231,22 @@ final class SegmentedView implements LogView {
 
     @Override
     public Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne) {
-        return read(offset, belowDamage(offset, upperOffset), bytesMax, atLeastOne, false);
+        return read(offset, belowDamage(offset, upperOffset), bytesMax, atLeastOne, Check.COLD);
+    }
+
+    @Override
+    public Optional<LogSlice> readForConsumer(long offset, long upperOffset, int bytesMax, boolean atLeastOne) {
+        return read(offset, belowDamage(offset, upperOffset), bytesMax, atLeastOne, Check.COLD_ONCE);
     }
 
     @Override
     public Optional<LogSlice> readVerified(long offset, long upperOffset, int bytesMax, boolean atLeastOne) {
-        return read(offset, belowDamage(offset, upperOffset), bytesMax, atLeastOne, true);
+        return read(offset, belowDamage(offset, upperOffset), bytesMax, atLeastOne, Check.ALL);
     }
 
     @Override
     public Optional<LogSlice> readForRepair(long offset, long upperOffset, int bytesMax) {
-        return read(offset, upperOffset, bytesMax, true, true);
+        return read(offset, upperOffset, bytesMax, true, Check.ALL);
     }
 
     @Override
@@ -264,7 +277,7 @@ final class SegmentedView implements LogView {
         return new StorageFault(text, new Damage(text));
     }
 
-    private Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne, boolean always) {
+    private Optional<LogSlice> read(long offset, long upperOffset, int bytesMax, boolean atLeastOne, Check check) {
         if (offset < startOffset || offset > endOffset) {
             throw new IllegalArgumentException(
                     "offset " + offset + " of " + name + " is not in [" + startOffset + ", " + endOffset + "]");
@@ -283,20 +296,20 @@ final class SegmentedView implements LogView {
                 int limit = limit(i);
                 BatchScan found = segment.find(offset, limit, WINDOW.get());
                 if (found == null) {
-                    verify(i, offset, Long.MAX_VALUE, limit, limit, always);
+                    verify(i, offset, Long.MAX_VALUE, limit, limit, check);
                     continue;
                 }
                 long base = found.baseOffset();
                 int from = (int) found.position();
                 if (base >= upperOffset) {
-                    verify(i, offset, base, from, from + found.sizeInBytes(), always);
+                    verify(i, offset, base, from, from + found.sizeInBytes(), check);
                     return Optional.empty();
                 }
                 int bytes = sizeOfSlice(i, found, limit, upperOffset, bytesMax, atLeastOne);
                 if (bytes == 0) {
                     return Optional.empty();
                 }
-                int to = verify(i, offset, base, from, from + bytes, always);
+                int to = verify(i, offset, base, from, from + bytes, check);
                 kept = true;
                 return Optional.of(new SegmentSlice(segment, from, to - from, base));
             } catch (IOException | InternalError e) {
@@ -311,15 +324,22 @@ final class SegmentedView implements LogView {
     }
 
     /** Returns the position up to which the batches may be served. Recent ones are in the page cache, and are verified only after a gap. */
-    private int verify(int index, long offset, long firstBatchOffset, int from, int to, boolean always)
+    private int verify(int index, long offset, long firstBatchOffset, int from, int to, Check check)
             throws IOException {
         SegmentIntegrity segment = segments.get(index).integrity();
         boolean afterGap = firstBatchOffset > offset;
-        if (!always && !afterGap && !segment.isCold(from)) {
+        if (check != Check.ALL && !afterGap && !segment.isCold(from)) {
             return to;
         }
         int intact = segment.verify(
-                new SegmentIntegrity.Read(offset, from, to, afterGap, Math.max(to, limit(index)), endOffsetOf(index)),
+                new SegmentIntegrity.Read(
+                        offset,
+                        from,
+                        to,
+                        afterGap,
+                        Math.max(to, limit(index)),
+                        endOffsetOf(index),
+                        check == Check.COLD_ONCE),
                 epochs::epochAt,
                 at -> !damageIn(at, at + 1).isEmpty());
         if (segment.isSuspect()) {
@@ -379,7 +399,7 @@ final class SegmentedView implements LogView {
                     long base = found.baseOffset();
                     int from = (int) found.position();
                     refuseAfterDamage(base);
-                    int to = verify(i, base, base, from, from + found.sizeInBytes(), false);
+                    int to = verify(i, base, base, from, from + found.sizeInBytes(), Check.COLD);
                     kept = true;
                     return Optional.of(new SegmentSlice(segment, from, to - from, base));
                 }

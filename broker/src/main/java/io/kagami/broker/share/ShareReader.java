@@ -96,7 +96,8 @@ public final class ShareReader {
         if (offset < view.startOffset() || offset >= upper) {
             return 0;
         }
-        try (LogSlice slice = view.read(offset, upper, bytesMax, true).orElse(null)) {
+        try (LogSlice slice =
+                view.readForConsumer(offset, upper, bytesMax, true).orElse(null)) {
             return slice == null ? 0 : FetchReader.more(view, slice, upper) ? bytesMax : slice.sizeInBytes();
         }
     }
@@ -115,9 +116,9 @@ public final class ShareReader {
                 return null;
             }
             // The second read crosses a gap that is longer than the first one's range.
-            Optional<LogSlice> found = view.read(
+            Optional<LogSlice> found = view.readForConsumer(
                             offset, Math.min(upper, offset + Math.min(into.left(), BATCHES_MAX)), bytesMax, atLeastOne)
-                    .or(() -> atLeastOne ? view.read(offset, upper, 1, true) : Optional.empty());
+                    .or(() -> atLeastOne ? view.readForConsumer(offset, upper, 1, true) : Optional.empty());
             if (found.isEmpty()) {
                 return null;
             }

@@ -121,6 +121,11 @@ public final class BatchScan {
         return size;
     }
 
+    /** Whether the scan skips the batch's records instead of loading them with the next header. */
+    boolean isLarge() {
+        return size > LARGE_BATCH_BYTES;
+    }
+
     /** Holds the header of the batch at {@link #at()}. */
     public ByteBuffer header() {
         return window;
@@ -189,7 +194,7 @@ public final class BatchScan {
             at = (int) (from - windowStart);
             return true;
         }
-        int ahead = size > LARGE_BATCH_BYTES ? SPARSE_READ_BYTES : window.capacity();
+        int ahead = isLarge() ? SPARSE_READ_BYTES : window.capacity();
         window.clear().limit((int) Math.min(ahead, limit - from));
         long read = from;
         while (window.hasRemaining()) {

@@ -225,6 +225,10 @@ public final class Segment {
         return FileNames.of(directory, baseOffset, FileNames.LOG);
     }
 
+    long modifiedMs() throws IOException {
+        return disk.modifiedMs(path());
+    }
+
     /** The files are in this directory now, without a suffix. Writer only. */
     public void movedTo(Path home) {
         directory = home;

@@ -23,6 +23,9 @@ public final class SegmentIntegrity {
 
     private volatile int storedBytes;
     private volatile int coldBytes;
+    /** Since the last checkpoint; null until a consumer reads cold batches. */
+    private volatile CheckedRanges checked;
+
     private volatile boolean suspect;
     private volatile boolean irregularEpochs;
 
@@ -118,6 +121,7 @@ public final class SegmentIntegrity {
     /** Stores the checksum. The batches so far may leave the page cache, so reads verify them from now on. */
     public void checkpoint(Disk disk) throws IOException {
         coldBytes = segment.size();
+        checked = null;
         if (storedBytes != segment.size() && loaded != null) {
             segment.ifAttached(() -> {
                 SegmentChecksum now = checksum().orElseThrow();
@@ -178,8 +182,10 @@ public final class SegmentIntegrity {
      * @param afterGap whether that batch begins above the offset, in which case damage may have hidden the right one
      * @param limit the size of the segment in the reader's view
      * @param endOffset of the segment in that view
+     * @param forConsumer whether a CRC that was checked since the last checkpoint is trusted
      */
-    public record Read(long offset, int from, int to, boolean afterGap, int limit, long endOffset) {}
+    public record Read(
+            long offset, int from, int to, boolean afterGap, int limit, long endOffset, boolean forConsumer) {}
 
     /**
      * Returns the position up to which the read is intact. Needs a lease. A wrong base offset shows as an overlap with a neighbor, so the
@@ -189,6 +195,50 @@ public final class SegmentIntegrity {
      * @throws Damage if not even the first batch can be served
      */
     public int verify(Read read, LongToIntFunction epochAt, LongPredicate isKnownDamage) throws IOException {
+        if (!read.forConsumer() || read.afterGap() || suspect) {
+            return verify(read, 0, epochAt, isKnownDamage);
+        }
+        CheckedRanges ranges = checked();
+        int intact = verify(read, checkedTo(ranges, read.from()), epochAt, isKnownDamage);
+        ranges.add(read.from(), intact);
+        return intact;
+    }
+
+    /** Concurrent readers may each get their own, and then only repeat a check. */
+    private CheckedRanges checked() {
+        CheckedRanges ranges = checked;
+        if (ranges == null) {
+            ranges = new CheckedRanges();
+            checked = ranges;
+        }
+        return ranges;
+    }
+
+    private int checkedTo(CheckedRanges ranges, int from) throws IOException {
+        try {
+            return ranges.endFrom(from, segment.size(), segment.modifiedMs());
+        } catch (NoSuchFileException removed) {
+            return from; // The reader's lease keeps it readable.
+        }
+    }
+
+    /**
+     * Checks the CRCs of the batches that a consumer will probably read next, and leaves any damage for that read to report. It ends at a small
+     * batch, because the read then loads all bytes anyway to compare the headers.
+     */
+    public void readAhead(int from, int bytes) throws IOException {
+        CheckedRanges ranges = checked();
+        int start = checkedTo(ranges, from);
+        BatchScan scan =
+                new BatchScan(segment::read, start, Math.min(coldBytes, (long) from + bytes), BatchScan.threadWindow());
+        while (scan.next() && scan.isLarge() && scan.crcValid()) {
+            ranges.add(start, (int) scan.position() + scan.sizeInBytes());
+        }
+    }
+
+    /** @param checkedTo the position below which the CRCs are trusted */
+    private int verify(Read read, int checkedTo, LongToIntFunction epochAt, LongPredicate isKnownDamage)
+            throws IOException {
         BatchScan scan = segment.scanBelow(read.offset(), read.limit(), BatchScan.threadWindow());
         long nextOffset = segment.baseOffset();
         long previous = scan.position();
@@ -203,9 +253,10 @@ public final class SegmentIntegrity {
             boolean unknownPlaceholder = scan.lastOffset() >= read.offset()
                     && Placeholders.is(scan.header(), scan.at())
                     && !isKnownDamage.test(scan.lastOffset());
+            boolean trusted = scan.position() + scan.sizeInBytes() <= checkedTo;
             if (scan.lastOffset() >= read.endOffset()
                     || unknownPlaceholder
-                    || (served && (contradicts(scan, epochAt) || !scan.crcValid()))) {
+                    || (served && (contradicts(scan, epochAt) || !(trusted || scan.crcValid())))) {
                 return endAt(scan.position(), read);
             }
             previous = scan.position();

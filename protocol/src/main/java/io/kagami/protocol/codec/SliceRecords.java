@@ -52,6 +52,14 @@ public final class SliceRecords implements BaseRecords {
         this.onRelease = onRelease;
     }
 
+    /** The same records, which take over the lease. {@code after} runs once it is returned, and must not throw. */
+    public SliceRecords andThen(Runnable after) {
+        return new SliceRecords(file, memory, position, sizeInBytes, () -> {
+            release();
+            after.run();
+        });
+    }
+
     /** A part of a frame that returns the lease when it is released. */
     ReferenceCounted toPart(ByteBufAllocator allocator) {
         if (memory == null) {

@@ -218,8 +218,11 @@ public final class FetchHandler implements Handler {
             if (enough || over || bytes >= bytesMin || anyMore(found)) {
                 if (bytes > 0 && !quota.test((int) bytes)) {
                     found.forEach(each -> withholdRecords(each.data()));
-                } else if (inRack != null) {
-                    rackAware.onSent(found);
+                } else {
+                    found.forEach(each -> each.readAheadOn(session.executor()));
+                    if (inRack != null) {
+                        rackAware.onSent(found);
+                    }
                 }
                 finish(asked, found);
                 return;

@@ -16,6 +16,8 @@ import io.kagami.protocol.codec.SliceRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
@@ -38,8 +40,30 @@ public final class FetchReader {
      * @param bytes of records
      * @param more whether the log goes on behind these bytes, so that waiting for an append has no point; ask before they are released
      * @param end the high watermark that was seen, for a follower the log end, or -1: where to wait for news
+     * @param readAhead see {@link LogSlice#readAhead}
      */
-    record Found(PartitionData data, Partition partition, int bytes, BooleanSupplier more, long end) {
+    record Found(
+            PartitionData data,
+            Partition partition,
+            int bytes,
+            BooleanSupplier more,
+            long end,
+            Optional<Runnable> readAhead) {
+        Found(PartitionData data, Partition partition, int bytes, BooleanSupplier more, long end) {
+            this(data, partition, bytes, more, end, Optional.empty());
+        }
+
+        /** Reads ahead once the records are sent, while the consumer processes them. */
+        void readAheadOn(Executor connection) {
+            readAhead.ifPresent(task -> data.setRecords(((SliceRecords) data.records()).andThen(() -> {
+                try {
+                    connection.execute(task);
+                } catch (RejectedExecutionException stopped) {
+                    LOG.debug("No read-ahead of {}, because the broker has stopped", partition);
+                }
+            })));
+        }
+
         /** Answers without waiting. */
         boolean atOnce() {
             return data.errorCode() != Errors.NONE.code()
@@ -174,7 +198,7 @@ public final class FetchReader {
         if (offset >= upper || (bytesMax <= 0 && !atLeastOne)) {
             return new Found(data, partition, 0, () -> false, marks.high());
         }
-        Optional<LogSlice> slice = view.read(offset, upper, Math.max(0, bytesMax), atLeastOne);
+        Optional<LogSlice> slice = view.readForConsumer(offset, upper, Math.max(0, bytesMax), atLeastOne);
         if (slice.isEmpty()) {
             return new Found(data, partition, 0, () -> false, marks.high());
         }
@@ -184,7 +208,13 @@ public final class FetchReader {
                 data.setAbortedTransactions(aborted(view, bytes));
             }
             data.setRecords(new SliceRecords(bytes.channel(), bytes.position(), bytes.sizeInBytes(), bytes::close));
-            return new Found(data, partition, bytes.sizeInBytes(), () -> more(view, bytes, upper), marks.high());
+            return new Found(
+                    data,
+                    partition,
+                    bytes.sizeInBytes(),
+                    () -> more(view, bytes, upper),
+                    marks.high(),
+                    bytes.readAhead());
         } catch (RuntimeException e) {
             bytes.close();
             throw e;
