@@ -270,10 +270,10 @@ public enum BrokerKey {
             "Maximum request size. Values above 1 GiB are capped."),
     SEND_BUFFER(
             "socket.send.buffer.bytes",
-            "262144",
+            "1048576",
             ints(-1),
             Update.READ_ONLY,
-            "SO_SNDBUF of client connections, or -1 for the OS default. Increase it for high-latency consumers."),
+            "SO_SNDBUF of client connections, or -1 for the OS default. Linux caps it at net.core.wmem_max, so prefer -1 for high-latency consumers."),
     RECEIVE_BUFFER(
             "socket.receive.buffer.bytes",
             "-1",
