@@ -32,6 +32,11 @@ record ConsumeRow(String codec, boolean tls) implements Row {
     }
 
     @Override
+    public boolean supportsBaseline() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return codec.equals("none");
     }
@@ -45,7 +50,7 @@ record ConsumeRow(String codec, boolean tls) implements Row {
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
         if (pair.cold(name())) {
-            for (String each : systems()) {
+            for (String each : lab.options().withBaseline(systems())) {
                 read(each, lab, pair);
             }
         }

@@ -30,6 +30,11 @@ record RawFetchRow(String codec) implements Row {
     }
 
     @Override
+    public boolean supportsBaseline() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return codec.equals("none");
     }
@@ -43,7 +48,7 @@ record RawFetchRow(String codec) implements Row {
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
         if (pair.cold(name())) {
-            for (String each : systems()) {
+            for (String each : lab.options().withBaseline(systems())) {
                 read(each, lab, pair);
             }
         }

@@ -2,6 +2,7 @@ package io.kagami.it.bench;
 
 import io.kagami.cli.demo.KafkaJars;
 import io.kagami.it.support.Checkout;
+import io.kagami.it.support.Sources;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -74,7 +75,7 @@ record ShareRow() implements Row {
         }
     }
 
-    /** Returns the seconds that the tool reports. */
+    /** Returns the seconds that the tool reports. Client 4.3 would drop acknowledgements, and a run would then last until their locks expire. */
     private static double consume(Trio cluster, String group, long records, Lab lab)
             throws IOException, InterruptedException {
         Path log = Directories.fresh(lab.dir("share-consumers")).resolve("output.txt");
@@ -86,7 +87,7 @@ record ShareRow() implements Row {
                 "-Dlog4j2.configurationFile="
                         + Checkout.root().resolve("cli/src/main/resources/kafka/log4j2-tool.properties"),
                 "-cp",
-                String.join(File.pathSeparator, KafkaJars.classPath(Lab.KAFKA_VERSION, Progress::say)),
+                String.join(File.pathSeparator, KafkaJars.classPath(Sources.NEWEST, Progress::say)),
                 "org.apache.kafka.tools.ShareConsumerPerformance",
                 "--bootstrap-server",
                 cluster.bootstrap(),
