@@ -51,12 +51,6 @@ public final class ApiVersionsAnswer {
         return upgraded || !AFTER_UPGRADE.contains(feature) ? FEATURES.get(feature) : 0;
     }
 
-    /** For a cluster whose nodes are all upgraded. */
-    public static ApiVersionsResponseData build(
-            short version, ApiVersionsRequestData request, String clusterId, int nodeId) {
-        return build(version, request, clusterId, nodeId, true);
-    }
-
     /**
      * Of the features those are reported that say how groups and producers speak: {@code group.version=1} is the consumer protocol
      * (KIP-848), {@code transaction.version=2} the newer form of the transaction protocol (KIP-890).

@@ -26,7 +26,7 @@ class ApiVersionsAnswerTest {
 
     @Test
     void everyPublicRowIsListedAndProduceFromZero() {
-        ApiVersionsResponseData answer = ApiVersionsAnswer.build((short) 4, request("librdkafka"), "c", 1);
+        ApiVersionsResponseData answer = ApiVersionsAnswer.build((short) 4, request("librdkafka"), "c", 1, true);
         assertThat(answer.errorCode()).isZero();
         assertThat(answer.apiKeys()).hasSize(PUBLIC);
         assertThat(answer.apiKeys().find((short) 0).minVersion()).isZero();
@@ -41,15 +41,15 @@ class ApiVersionsAnswerTest {
 
     @Test
     void privateKeysAreShownToOurOwnClientsAlone() {
-        assertThat(ApiVersionsAnswer.build((short) 3, request("kagami"), "c", 1)
+        assertThat(ApiVersionsAnswer.build((short) 3, request("kagami"), "c", 1, true)
                         .apiKeys()
                         .find((short) 10_000))
                 .isNotNull();
-        assertThat(ApiVersionsAnswer.build((short) 3, request("Kagami"), "c", 1)
+        assertThat(ApiVersionsAnswer.build((short) 3, request("Kagami"), "c", 1, true)
                         .apiKeys()
                         .find((short) 10_000))
                 .isNull();
-        assertThat(ApiVersionsAnswer.build((short) 0, new ApiVersionsRequestData(), "c", 1)
+        assertThat(ApiVersionsAnswer.build((short) 0, new ApiVersionsRequestData(), "c", 1, true)
                         .apiKeys())
                 .hasSize(PUBLIC);
     }
@@ -68,7 +68,7 @@ class ApiVersionsAnswerTest {
             })
     void aClientThatMeansAnotherClusterIsSentAway(short version, String cluster, int node, short error) {
         ApiVersionsRequestData request = request("a").setClusterId(cluster).setNodeId(node);
-        ApiVersionsResponseData answer = ApiVersionsAnswer.build(version, request, "c", 1);
+        ApiVersionsResponseData answer = ApiVersionsAnswer.build(version, request, "c", 1, true);
         assertThat(answer.errorCode()).isEqualTo(error);
         assertThat(answer.apiKeys().isEmpty()).isEqualTo(error != 0);
     }
@@ -78,9 +78,9 @@ class ApiVersionsAnswerTest {
     void badSoftwareNamesAreInvalid(String name, String version) {
         ApiVersionsRequestData request =
                 new ApiVersionsRequestData().setClientSoftwareName(name).setClientSoftwareVersion(version);
-        assertThat(ApiVersionsAnswer.build((short) 3, request, "c", 1).errorCode())
+        assertThat(ApiVersionsAnswer.build((short) 3, request, "c", 1, true).errorCode())
                 .isEqualTo((short) 42);
-        assertThat(ApiVersionsAnswer.build((short) 2, request, "c", 1).errorCode())
+        assertThat(ApiVersionsAnswer.build((short) 2, request, "c", 1, true).errorCode())
                 .isZero();
     }
 
@@ -98,7 +98,7 @@ class ApiVersionsAnswerTest {
             Request request = server.readInbound();
             assertThat(request.version()).isEqualTo((short) 99);
             ApiVersionsResponseData answer =
-                    ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1);
+                    ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1, true);
             request.release();
             server.writeOutbound(new Response(request, answer));
             ByteBuf bytes = server.readOutbound();

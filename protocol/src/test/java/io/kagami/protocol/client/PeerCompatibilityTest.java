@@ -71,7 +71,7 @@ class PeerCompatibilityTest {
     }
 
     private static ApiVersionsResponseData versions(Request request) {
-        return ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1);
+        return ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1, true);
     }
 
     @ParameterizedTest(name = "{0}")
