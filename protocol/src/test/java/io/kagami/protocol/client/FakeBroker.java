@@ -43,7 +43,8 @@ final class FakeBroker implements AutoCloseable {
         Map<Short, Function<Request, ApiMessage>> all = new ConcurrentHashMap<>(answers);
         all.putIfAbsent(
                 ApiTable.API_VERSIONS,
-                request -> ApiVersionsAnswer.build(request.version(), (ApiVersionsRequestData) request.body(), "c", 1, true));
+                request -> ApiVersionsAnswer.build(
+                        request.version(), (ApiVersionsRequestData) request.body(), "c", 1, true));
         Channel listener = bind(group, host, port, channel -> channel.pipeline()
                 .addLast(new FrameDecoder(1 << 20), new ServerCodec(), new Answering(request -> {
                     Function<Request, ApiMessage> answer = all.get(request.api().key());
