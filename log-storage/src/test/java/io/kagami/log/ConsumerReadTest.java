@@ -20,6 +20,7 @@ class ConsumerReadTest {
     private static final int BATCHES = 8;
     private static final int BASE_OFFSET = 6;
     private static final int LEADER_EPOCH = 15;
+    private static final int LAST_OFFSET_DELTA = 26;
     private static final int RECORD = 5_000;
 
     @AutoClose
@@ -93,6 +94,17 @@ class ConsumerReadTest {
         decay(2, field);
 
         assertThat(consume(0, BATCHES)).isEqualTo(2);
+    }
+
+    @Test
+    void aGapThatDecayHasOpenedIsNotSkipped() throws IOException {
+        replica.log().append(Keyed.batch().put("a", "x").put("b", "x").build(), 2);
+        append();
+        replica.directory().checkpoint();
+        consume(0, BATCHES + 3);
+        decay(BATCHES, LAST_OFFSET_DELTA);
+
+        assertThatThrownBy(() -> consume(BATCHES + 1, BATCHES + 3)).isInstanceOf(StorageFault.class);
     }
 
     @Test

@@ -195,7 +195,7 @@ public final class SegmentIntegrity {
      * @throws Damage if not even the first batch can be served
      */
     public int verify(Read read, LongToIntFunction epochAt, LongPredicate isKnownDamage) throws IOException {
-        if (!read.forConsumer() || read.afterGap() || suspect) {
+        if (!read.forConsumer() || suspect) {
             return verify(read, 0, epochAt, isKnownDamage);
         }
         CheckedRanges ranges = checked();
@@ -236,7 +236,7 @@ public final class SegmentIntegrity {
         }
     }
 
-    /** @param checkedTo the position below which the CRCs are trusted */
+    /** @param checkedTo the position below which the CRCs of the read are trusted; those before a gap never are */
     private int verify(Read read, int checkedTo, LongToIntFunction epochAt, LongPredicate isKnownDamage)
             throws IOException {
         BatchScan scan = segment.scanBelow(read.offset(), read.limit(), BatchScan.threadWindow());
@@ -253,7 +253,7 @@ public final class SegmentIntegrity {
             boolean unknownPlaceholder = scan.lastOffset() >= read.offset()
                     && Placeholders.is(scan.header(), scan.at())
                     && !isKnownDamage.test(scan.lastOffset());
-            boolean trusted = scan.position() + scan.sizeInBytes() <= checkedTo;
+            boolean trusted = scan.position() >= read.from() && scan.position() + scan.sizeInBytes() <= checkedTo;
             if (scan.lastOffset() >= read.endOffset()
                     || unknownPlaceholder
                     || (served && (contradicts(scan, epochAt) || !(trusted || scan.crcValid())))) {
