@@ -78,8 +78,9 @@ public final class Bench {
                     continue;
                 }
                 String what = row.name() + ", " + system + ", run " + run;
-                long began = System.nanoTime();
                 try {
+                    warmUp(row, systems, run, lab);
+                    long began = System.nanoTime();
                     Measurement measured = new Measurement(row.name(), system, run, row.measure(system, run, lab));
                     results.add(measured);
                     Progress.say(what + ": " + Report.brief(measured.figures())
@@ -91,6 +92,14 @@ public final class Bench {
                     failures.add(what + ": " + e.getMessage());
                     return;
                 }
+            }
+        }
+    }
+
+    private static void warmUp(Row row, List<String> systems, int run, Lab lab) throws Exception {
+        if (row.needsWarmUpRun() && lab.needsWarmUp(row.name())) {
+            for (String system : systems) {
+                Progress.say(row.name() + ", " + system + ", warm-up: " + Report.brief(row.measure(system, run, lab)));
             }
         }
     }

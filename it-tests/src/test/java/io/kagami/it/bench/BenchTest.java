@@ -27,6 +27,11 @@ class BenchTest {
         }
 
         @Override
+        public boolean needsWarmUpRun() {
+            return name.equals("client");
+        }
+
+        @Override
         public Map<String, Double> measure(String system, int run, Lab lab) {
             measured.add(system + run);
             if (name.equals("broken") && system.equals("b")) {
@@ -106,6 +111,23 @@ class BenchTest {
         assertThat(Bench.run(options("--runs", "3"), List.of(row))).isEmpty();
         assertThat(measured).containsExactly("a2", "a3", "b3");
         assertThat(Results.open(file).spread("row", "b", "figure")).contains(new Spread(1, 2, 3));
+    }
+
+    @Test
+    void eachStartThatMeasuresAClientFirstRunsEverySystemWithoutRecordingIt() throws Exception {
+        List<String> measured = new ArrayList<>();
+        List<Row> rows = List.of(new Counted("client", true, measured));
+        Bench.run(options("--runs", "2"), rows);
+        assertThat(measured).containsExactly("a1", "b1", "a1", "b1", "b2", "a2");
+
+        measured.clear();
+        Bench.run(options("--runs", "2"), rows);
+        assertThat(measured).isEmpty();
+
+        Bench.run(options("--runs", "3"), rows);
+        assertThat(measured).containsExactly("a3", "b3", "a3", "b3");
+        assertThat(Results.open(dir.resolve("results.jsonl")).runs("client", "a"))
+                .isEqualTo(3);
     }
 
     @Test

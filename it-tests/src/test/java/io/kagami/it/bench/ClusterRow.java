@@ -32,6 +32,11 @@ record ClusterRow() implements Row {
     }
 
     @Override
+    public boolean needsWarmUpRun() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return true;
     }

@@ -37,6 +37,11 @@ record ConsumeRow(String codec, boolean tls) implements Row {
     }
 
     @Override
+    public boolean needsWarmUpRun() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return codec.equals("none");
     }
@@ -49,15 +54,6 @@ record ConsumeRow(String codec, boolean tls) implements Row {
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
-        if (pair.cold(name())) {
-            for (String each : lab.options().withBaseline(systems())) {
-                read(each, lab, pair);
-            }
-        }
-        return read(system, lab, pair);
-    }
-
-    private Map<String, Double> read(String system, Lab lab, Pair pair) throws Exception {
         String topic = pair.filled(system, codec);
         Machine.settle();
         return read(

@@ -22,7 +22,7 @@ final class Pair implements AutoCloseable {
     private final Lab lab;
     private final Map<String, KagamiServer> kagami;
     private final ForkedKafka kafka;
-    /** Topics that are kept for reading, and work that was done once. */
+    /** Topics that are kept for reading. */
     private final Map<String, Boolean> filled = new LinkedHashMap<>();
 
     private final Map<String, Map<String, String>> securedClients = new HashMap<>();
@@ -134,11 +134,6 @@ final class Pair implements AutoCloseable {
                     lab.options().brokerRecords());
         }
         return topic;
-    }
-
-    /** True once for each kind of work: what does it first shall warm clients and brokers before it measures. */
-    boolean cold(String work) {
-        return filled.putIfAbsent("warm " + work, true) == null;
     }
 
     @Override

@@ -22,6 +22,11 @@ record ProduceRow(String codec, String acks, int batchBytes, boolean tls) implem
     }
 
     @Override
+    public boolean needsWarmUpRun() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return codec.equals("none") && acks.equals("all");
     }
@@ -34,11 +39,6 @@ record ProduceRow(String codec, String acks, int batchBytes, boolean tls) implem
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
-        if (tls && pair.cold(name())) {
-            for (String each : lab.options().withBaseline(systems())) {
-                measure(each, run, lab);
-            }
-        }
         String topic = pair.create(system);
         Machine.settle();
         long records = lab.options().brokerRecords();

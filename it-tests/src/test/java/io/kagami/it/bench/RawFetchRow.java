@@ -35,6 +35,11 @@ record RawFetchRow(String codec) implements Row {
     }
 
     @Override
+    public boolean needsWarmUpRun() {
+        return true;
+    }
+
+    @Override
     public boolean ofTargets() {
         return codec.equals("none");
     }
@@ -47,15 +52,6 @@ record RawFetchRow(String codec) implements Row {
     @Override
     public Map<String, Double> measure(String system, int run, Lab lab) throws Exception {
         Pair pair = lab.pair();
-        if (pair.cold(name())) {
-            for (String each : lab.options().withBaseline(systems())) {
-                read(each, lab, pair);
-            }
-        }
-        return read(system, lab, pair);
-    }
-
-    private Map<String, Double> read(String system, Lab lab, Pair pair) throws Exception {
         if (system.equals(Systems.SENDFILE)) {
             return sendfile(lab);
         }

@@ -16,6 +16,14 @@ interface Row {
         return false;
     }
 
+    /**
+     * Whether each system first gets an unmeasured run. A client in this JVM needs that: its JIT compilation would otherwise take CPU from the system
+     * that is measured first.
+     */
+    default boolean needsWarmUpRun() {
+        return false;
+    }
+
     /** True when a target is about this row: then it is measured several times, else once. */
     boolean ofTargets();
 
