@@ -1,43 +1,54 @@
 package io.kagami.log.segment;
 
-import java.util.Map;
-import java.util.NavigableMap;
-import java.util.TreeMap;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Iterator;
 
 /** The byte ranges of one segment file whose batches were read lately and had valid CRCs. Thread-safe. */
 final class CheckedRanges {
     /** Each consumer at a position of its own needs one. */
-    static final int RANGES_MAX = 8;
+    static final int RANGES_MAX = 32;
 
-    /** The end of each range by its start. They neither overlap nor touch. */
-    private final NavigableMap<Integer, Integer> ranges = new TreeMap<>();
+    private record Range(int start, int end) {}
+
+    /** They neither overlap nor touch. The least recently read comes first. */
+    private final Deque<Range> ranges = new ArrayDeque<>();
 
     private int fileBytes = -1;
     private long modifiedMs;
 
-    /** The end of the range that has this position, or the position itself. A write that did not append makes all ranges void. */
+    /** The end of the range that has this position, or the position itself. All ranges are dropped if the file was modified and has not grown. */
     synchronized int endFrom(int position, int nowFileBytes, long nowModifiedMs) {
         if (nowFileBytes == fileBytes && nowModifiedMs != modifiedMs) {
             ranges.clear();
         }
         fileBytes = nowFileBytes;
         modifiedMs = nowModifiedMs;
-        Map.Entry<Integer, Integer> range = ranges.floorEntry(position);
-        return range == null ? position : Math.max(position, range.getValue());
+        for (Range range : ranges) {
+            if (range.start() <= position && position < range.end()) {
+                return range.end();
+            }
+        }
+        return position;
     }
 
     synchronized void add(int from, int to) {
         if (to <= from) {
             return;
         }
-        Map.Entry<Integer, Integer> before = ranges.floorEntry(from);
-        int start = before != null && before.getValue() >= from ? before.getKey() : from;
-        NavigableMap<Integer, Integer> joined = ranges.subMap(start, true, to, true);
-        int end = joined.isEmpty() ? to : Math.max(to, joined.lastEntry().getValue());
-        joined.clear();
-        if (ranges.size() == RANGES_MAX) {
-            ranges.pollFirstEntry();
+        int start = from;
+        int end = to;
+        for (Iterator<Range> each = ranges.iterator(); each.hasNext(); ) {
+            Range range = each.next();
+            if (range.start() <= to && from <= range.end()) {
+                start = Math.min(start, range.start());
+                end = Math.max(end, range.end());
+                each.remove();
+            }
         }
-        ranges.put(start, end);
+        if (ranges.size() == RANGES_MAX) {
+            ranges.removeFirst();
+        }
+        ranges.addLast(new Range(start, end));
     }
 }

@@ -7,7 +7,20 @@ import java.util.Random;
 import org.junit.jupiter.api.Test;
 
 class CheckedRangesTest {
-    private static final int FILE_BYTES = 400;
+    private static final int FILE_BYTES = 2_000;
+
+    @Test
+    void theRangeThatWasReadLongestAgoIsDropped() {
+        CheckedRanges ranges = new CheckedRanges();
+        for (int other = 1; other <= CheckedRanges.RANGES_MAX; other++) {
+            ranges.add(0, 5);
+            ranges.add(10 * other, 10 * other + 5);
+        }
+
+        assertThat(ranges.endFrom(0, FILE_BYTES, 0)).isEqualTo(5);
+        assertThat(ranges.endFrom(10, FILE_BYTES, 0)).isEqualTo(10);
+        assertThat(ranges.endFrom(20, FILE_BYTES, 0)).isEqualTo(25);
+    }
 
     @Test
     void rangesAreJoinedAndNeverCoverAnUncheckedByte() {
@@ -15,7 +28,7 @@ class CheckedRangesTest {
         for (int run = 0; run < 100; run++) {
             CheckedRanges ranges = new CheckedRanges();
             BitSet checked = new BitSet();
-            for (int added = 1; added <= 30; added++) {
+            for (int added = 1; added <= 4 * CheckedRanges.RANGES_MAX; added++) {
                 int from = random.nextInt(FILE_BYTES);
                 int to = from + random.nextInt(30);
                 ranges.add(from, to);
