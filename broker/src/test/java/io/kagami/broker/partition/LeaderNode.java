@@ -78,6 +78,10 @@ public final class LeaderNode implements AutoCloseable {
         replica(partition).append(batch()).toCompletableFuture().join();
     }
 
+    public void checkpoint() {
+        logs.checkpoint();
+    }
+
     /** As if every wake-up were lost. */
     public void appendUnannounced(int partition) {
         LocalPartition replica = (LocalPartition) replica(partition);

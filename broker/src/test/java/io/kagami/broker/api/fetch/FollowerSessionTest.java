@@ -6,6 +6,7 @@ import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.LeaderNode;
 import io.kagami.broker.replication.ReplicationThrottle;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.codec.SliceRecords;
 import io.netty.util.HashedWheelTimer;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -22,6 +23,7 @@ import org.apache.kafka.common.message.FetchRequestData.ForgottenTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.message.RequestHeaderData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -147,6 +149,26 @@ class FollowerSessionTest {
 
         fetch(at(0, 1));
         assertThat(leader.checkpointDue).isTrue();
+    }
+
+    @Test
+    void aConsumerOfColdBatchesGetsAReadAheadOnceItsResponseIsSent() {
+        leader.append(0);
+        leader.append(0);
+        fetch(at(0, 2));
+        leader.checkpoint();
+        List<Runnable> tasks = new ArrayList<>();
+        FetchRequestData body = new FetchRequestData()
+                .setMaxBytes(1)
+                .setTopics(List.of(new FetchTopic().setTopicId(LeaderNode.TOPIC).setPartitions(List.of(at(0, 0)))));
+        Request request = new Request(null, new RequestHeaderData().setRequestApiVersion((short) 18), body, null, 0);
+
+        ApiMessage response = handler.handle(request, new Session(new InetSocketAddress(0), "TEST", tasks::add))
+                .toCompletableFuture()
+                .join();
+        assertThat(tasks).isEmpty();
+        SliceRecords.releaseAll(response);
+        assertThat(tasks).hasSize(1);
     }
 
     @Test
