@@ -95,7 +95,7 @@ public interface LogView {
 
     /**
      * As {@link #read}, for a reader that gets the batches with their CRCs. It verifies all headers, but trusts a CRC that was checked since the last
-     * checkpoint, because that batch is in the page cache.
+     * checkpoint, because that batch is probably still in the page cache.
      */
     default Optional<LogSlice> readForConsumer(long offset, long upperOffset, int bytesMax, boolean atLeastOne) {
         return read(offset, upperOffset, bytesMax, atLeastOne);

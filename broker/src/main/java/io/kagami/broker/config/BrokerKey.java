@@ -273,13 +273,13 @@ public enum BrokerKey {
             "1048576",
             ints(-1),
             Update.READ_ONLY,
-            "SO_SNDBUF of client connections, or -1 for the OS default. Linux caps it at net.core.wmem_max, so prefer -1 for high-latency consumers."),
+            "SO_SNDBUF of the connections that clients and followers open, or -1 for the OS default. Linux caps it at net.core.wmem_max, so prefer -1 for high-latency consumers or followers."),
     RECEIVE_BUFFER(
             "socket.receive.buffer.bytes",
             "-1",
             ints(-1),
             Update.READ_ONLY,
-            "SO_RCVBUF of client connections, or -1 for the OS default."),
+            "SO_RCVBUF of the connections that clients and followers open, or -1 for the OS default."),
     MESSAGE_BYTES(TopicKey.MAX_MESSAGE_BYTES),
     DECOMPRESSED_BYTES(TopicKey.MAX_DECOMPRESSED_MESSAGE_BYTES),
     FETCH_BYTES(

@@ -7,8 +7,7 @@ package io.kagami.broker.net;
  * @param idleMs a connection without a byte in either direction is closed after this; -1 = never
  * @param frameMs a frame that has begun must be complete within this
  * @param outputBytesMax bytes of answers (file ranges not counted: they cost no memory) that may wait for a slow reader
- * @param sendBufferBytes SO_SNDBUF; -1 leaves it to the system. A small one makes sendfile fast where the reader is near: bytes are read while
- *     they are warm, and the two ends do not contend for a queue of megabytes
+ * @param sendBufferBytes SO_SNDBUF; -1 leaves it to the system.
  * @param receiveBufferBytes SO_RCVBUF; -1 leaves it to the system
  */
 public record SocketOptions(
