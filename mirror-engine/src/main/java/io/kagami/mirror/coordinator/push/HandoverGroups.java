@@ -249,15 +249,9 @@ final class HandoverGroups {
                 ? peers.client().cluster().shares().copiesAcknowledgements(group)
                 : completedFuture(false);
         return target.offsets(group, standing.isShare(), partitions)
-                .thenCompose(onTarget ->
-                        whole.thenCombine(unstarted(group, standing, partitions, onTarget), (withRanges, unstarted) -> {
-                            Map<At, Committed> changes = changedOffsets(group, standing, onTarget, withRanges);
-                            for (At at : unstarted) {
-                                changes.put(at, Committed.of(ShareState.at(0)));
-                                intend(group, at, new SeenOffset(-1, 0));
-                            }
-                            return changes;
-                        }));
+                .thenCompose(onTarget -> whole.thenCombine(
+                        unstarted(group, standing, partitions, onTarget),
+                        (withRanges, unstarted) -> changedOffsets(group, standing, onTarget, unstarted, withRanges)));
     }
 
     /** Of the topics for which the group has an offset. */
@@ -293,7 +287,7 @@ final class HandoverGroups {
     }
 
     private Map<At, Committed> changedOffsets(
-            String group, Standing standing, Map<At, Long> onTarget, boolean withRanges) {
+            String group, Standing standing, Map<At, Long> onTarget, List<At> unstarted, boolean withRanges) {
         Map<At, Committed> changes = new HashMap<>();
         standing.offsets().keySet().forEach(at -> outcome(at.topic()).repeats().remove(group));
         standing.offsets().forEach((at, own) -> {
@@ -317,6 +311,10 @@ final class HandoverGroups {
                 intend(group, at, new SeenOffset(found, own.offset()));
             }
         });
+        for (At at : unstarted) {
+            changes.put(at, Committed.of(ShareState.at(0)));
+            intend(group, at, new SeenOffset(-1, 0));
+        }
         return changes;
     }
 
