@@ -23,6 +23,12 @@ import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
 import org.apache.kafka.common.message.OffsetCommitResponseData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Topology;
+import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -38,17 +44,28 @@ class CoordinatorStateIT {
     /** Of any kind, these would take more than the heap. */
     private static final int GROUPS_MAX = 2_000;
 
+    private static final List<String> TOPIC_NAMES =
+            IntStream.range(0, 10_000).mapToObj(number -> "topic-" + number).toList();
+
     enum Load {
         MEMBER_METADATA,
         OFFSET_METADATA,
-        SUBSCRIPTIONS
+        SUBSCRIPTIONS,
+        SHARE_SUBSCRIPTIONS,
+        STREAMS_TASKS
     }
 
     @AutoClose
     private final KagamiProcess kagami = KagamiProcess.stopped(
             "coordinator-state",
             "384m",
-            Map.of("group.initial.rebalance.delay.ms", "0", "offsets.topic.num.partitions", "1"));
+            Map.of(
+                    "group.initial.rebalance.delay.ms",
+                    "0",
+                    "group.streams.initial.rebalance.delay.ms",
+                    "0",
+                    "offsets.topic.num.partitions",
+                    "1"));
 
     @AutoClose
     private RawKafka raw;
@@ -67,6 +84,8 @@ class CoordinatorStateIT {
                 case MEMBER_METADATA -> join(group);
                 case OFFSET_METADATA -> commit(group);
                 case SUBSCRIPTIONS -> subscribe(group);
+                case SHARE_SUBSCRIPTIONS -> joinShareGroup(group);
+                case STREAMS_TASKS -> joinStreamsGroup(group);
             };
         }
         assertThat(Errors.forCode(error)).isEqualTo(Errors.COORDINATOR_NOT_AVAILABLE);
@@ -120,14 +139,37 @@ class CoordinatorStateIT {
                 .errorCode();
     }
 
+    private short joinShareGroup(String group) {
+        ShareGroupHeartbeatRequestData request = new ShareGroupHeartbeatRequestData()
+                .setGroupId(group)
+                .setMemberId("m")
+                .setSubscribedTopicNames(TOPIC_NAMES);
+        return ((ShareGroupHeartbeatResponseData) send(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, request)).errorCode();
+    }
+
+    private short joinStreamsGroup(String group) {
+        List<Subtopology> subtopologies = IntStream.range(0, 100)
+                .mapToObj(id ->
+                        new Subtopology().setSubtopologyId(Integer.toString(id)).setSourceTopics(List.of("t")))
+                .toList();
+        StreamsGroupHeartbeatRequestData request = new StreamsGroupHeartbeatRequestData()
+                .setGroupId(group)
+                .setMemberId("m")
+                .setProcessId("p")
+                .setRebalanceTimeoutMs(60_000)
+                .setTopology(new Topology().setSubtopologies(subtopologies))
+                .setActiveTasks(List.of())
+                .setStandbyTasks(List.of())
+                .setWarmupTasks(List.of());
+        return ((StreamsGroupHeartbeatResponseData) send(ApiKeys.STREAMS_GROUP_HEARTBEAT, 0, request)).errorCode();
+    }
+
     private short subscribe(String group) {
         ConsumerGroupHeartbeatRequestData request = new ConsumerGroupHeartbeatRequestData()
                 .setGroupId(group)
                 .setMemberId("m")
                 .setRebalanceTimeoutMs(60_000)
-                .setSubscribedTopicNames(IntStream.range(0, 10_000)
-                        .mapToObj(number -> "topic-" + number)
-                        .toList())
+                .setSubscribedTopicNames(TOPIC_NAMES)
                 .setTopicPartitions(List.of());
         return ((ConsumerGroupHeartbeatResponseData) send(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, request)).errorCode();
     }
