@@ -20,6 +20,7 @@ public interface SyncedOffsets {
         private static final int GONE_TIME = -2;
         private static final int REFUSAL = -3;
         private static final int DEAD_LETTERS = -4;
+        private static final int UNSYNCED_SHARE = -5;
         private static final int FIRST_WRITE_BACK = -16;
 
         /** Of no partition: how many records of the topic a share group would get again. Until an upgrade from format 7 ends, the group's type is here. */
@@ -56,6 +57,15 @@ public interface SyncedOffsets {
 
         public boolean isDeadLetters() {
             return partition == DEAD_LETTERS;
+        }
+
+        /** Of no partition: a share group consumes the topic on the source, and lacks an offset for it. It is stored from format 8. */
+        public Key unsyncedShare() {
+            return new Key(group, topicId, UNSYNCED_SHARE);
+        }
+
+        public boolean isUnsyncedShare() {
+            return partition == UNSYNCED_SHARE;
         }
 
         /** What the mirror has last committed on the source for this offset. It is stored from format 8. */

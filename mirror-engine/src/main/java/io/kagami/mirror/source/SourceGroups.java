@@ -85,8 +85,13 @@ public final class SourceGroups {
      * One group's offsets. All maps are empty if the group does not exist.
      *
      * @param shares of a share group, also those without a start offset; the others are in {@code committed} as a {@link ShareState}
+     * @param sharePartitions all partitions of a share group, also those outside the query
      */
-    public record Offsets(Map<At, There> committed, Map<At, Errors> errors, Map<At, SourceShares.Row> shares) {
+    public record Offsets(
+            Map<At, There> committed,
+            Map<At, Errors> errors,
+            Map<At, SourceShares.Row> shares,
+            Set<At> sharePartitions) {
         public boolean has(At at) {
             return committed.containsKey(at) || errors.containsKey(at);
         }
@@ -326,8 +331,7 @@ public final class SourceGroups {
                     executor.onComplete(
                             source.shares().read(connection::send, shares, query.partitions()::contains),
                             read -> {
-                                read.forEach(
-                                        (group, result) -> onResult(group, result, SourceGroups::ofShareGroup, found));
+                                read.forEach((group, result) -> onResult(group, result, this::ofShareGroup, found));
                                 next.run();
                             },
                             failed);
@@ -343,8 +347,10 @@ public final class SourceGroups {
                 && connection.version(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS.id).isPresent();
     }
 
-    private static Offsets ofShareGroup(Map<At, SourceShares.Row> rows) {
-        Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), rows);
+    private Offsets ofShareGroup(Map<At, SourceShares.Row> all) {
+        Map<At, SourceShares.Row> rows = new HashMap<>(all);
+        rows.keySet().retainAll(query.partitions());
+        Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), rows, all.keySet());
         rows.forEach((at, row) -> {
             if (row.error() != Errors.NONE) {
                 offsets.errors().put(at, row.error());
@@ -380,7 +386,7 @@ public final class SourceGroups {
     }
 
     private Offsets offsets(List<Fetched> rows) {
-        Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), Map.of());
+        Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), Map.of(), Set.of());
         for (Fetched row : rows) {
             At at = new At(row.partition().topic(), row.partition().partition());
             if (!query.partitions().contains(at)) {

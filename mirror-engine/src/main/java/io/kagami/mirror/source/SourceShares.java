@@ -85,7 +85,11 @@ public final class SourceShares {
                 : CompletableFuture.completedFuture(false);
     }
 
-    /** A group of another type has no rows. */
+    /**
+     * A group of another type has no rows.
+     *
+     * @param wanted the partitions whose acknowledgements may be read
+     */
     CompletableFuture<Map<String, Result<Map<At, Row>>>> read(
             Endpoint coordinator, List<String> groups, Predicate<At> wanted) {
         return client.flow().on(ShareGroupCalls.offsets(coordinator, groups)).thenCompose(described -> {
@@ -109,9 +113,7 @@ public final class SourceShares {
                     group,
                     new Result<>(result.ok() ? rows : null, result.errorCode(), result.message(), result.failure()));
             for (Described each : result.ok() ? result.value() : List.<Described>of()) {
-                if (wanted.test(at(each))) {
-                    reads.add(row(group, each, whole).thenAccept(row -> rows.put(at(each), row)));
-                }
+                reads.add(row(group, each, whole && wanted.test(at(each))).thenAccept(row -> rows.put(at(each), row)));
             }
         });
         return Tasks.all(reads).thenApply(all -> results);
@@ -144,9 +146,10 @@ public final class SourceShares {
             Endpoint coordinator = Endpoint.of(client.cluster().client(), node.id());
             return isEmpty(coordinator, group).thenCompose(before -> read(coordinator, List.of(group), at -> before)
                     .thenCompose(rows -> isEmpty(coordinator, group)
-                            .thenApply(after -> after && rows.get(group).ok()
-                                    ? rows.get(group).value()
-                                    : Map.<At, Row>of())));
+                            .thenApply(
+                                    after -> before && after && rows.get(group).ok()
+                                            ? rows.get(group).value()
+                                            : Map.<At, Row>of())));
         });
     }
 

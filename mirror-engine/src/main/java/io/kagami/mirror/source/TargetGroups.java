@@ -137,16 +137,18 @@ public final class TargetGroups {
         return onCoordinator(group, coordinator -> client.cluster().shares().read(coordinator, List.of(group), wanted))
                 .thenApply(results -> {
                     Map<At, Long> offsets = new HashMap<>();
-                    TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, results.get(group))
-                            .forEach((at, row) -> {
-                                TargetClient.check(
-                                        ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
-                                        row.error().code(),
-                                        null);
-                                if (row.state() != null) {
-                                    offsets.put(at, row.state().startOffset());
-                                }
-                            });
+                    Map<At, SourceShares.Row> rows =
+                            TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, results.get(group));
+                    rows.keySet().removeIf(wanted.negate());
+                    rows.forEach((at, row) -> {
+                        TargetClient.check(
+                                ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
+                                row.error().code(),
+                                null);
+                        if (row.state() != null) {
+                            offsets.put(at, row.state().startOffset());
+                        }
+                    });
                     return offsets;
                 });
     }

@@ -64,6 +64,7 @@ final class GroupSync {
     private final ShareSync shares;
     private final RefusedGroups refused;
     private final UnsupportedGroups unsupported;
+    private final UnsyncedShareGroups unsyncedShares;
     private final OffsetExpiry expiry;
     private final SourceCommits sourceCommits;
     private final Coverage coverage;
@@ -118,6 +119,7 @@ final class GroupSync {
         this.shares = new ShareSync(mirror, source, synced);
         this.refused = new RefusedGroups(mirror, synced);
         this.unsupported = new UnsupportedGroups(mirror, synced);
+        this.unsyncedShares = new UnsyncedShareGroups(mirror, synced);
         this.expiry = new OffsetExpiry(mirror, synced);
         this.sourceCommits = new SourceCommits(mirror);
     }
@@ -137,9 +139,11 @@ final class GroupSync {
 
     /** Requires that the store is loaded. */
     void load() {
-        synced.load();
+        List<SyncedOffsets.Key> stored = mirror.synced().groupKeys(mirror.name());
+        synced.load(stored);
         refused.load();
-        unsupported.load();
+        unsupported.load(stored);
+        unsyncedShares.load(stored);
     }
 
     /** The topic's offsets lack at most the source's commits of this long; -1 if that is not known. */
@@ -245,7 +249,7 @@ final class GroupSync {
 
     /** Selected groups that cannot continue on the destination as they are. They may consume any of these topics. */
     List<Notice> unsynced(Collection<String> topics) {
-        List<Notice> notes = new ArrayList<>(unsupported.notices(topics));
+        List<Notice> notes = new ArrayList<>(unsupported.notices(topics, unsyncedShares.of(topics)));
         Set<String> denied = source.faults().deniedGroups();
         if (!denied.isEmpty()) {
             notes.add(StatusCode.GROUPS_DENIED.of(Texts.named(denied, Printable::of)));
@@ -453,6 +457,9 @@ final class GroupSync {
 
         @Override
         public void onGroups(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
+            if (only == null) {
+                groups.forEach((group, offsets) -> unsyncedShares.onRead(group, offsets.sharePartitions()));
+            }
             shares.complete(
                     groups,
                     topics,
@@ -794,18 +801,18 @@ final class GroupSync {
                 ended.accept(this);
                 return;
             }
-            Map<String, Uuid> covered = new HashMap<>(topics);
-            notMirrored.forEach(at -> covered.remove(at.topic()));
             List<Uuid> inSync = topics.keySet().stream()
                     .filter(topic -> !problems.hasAny(topic))
                     .map(topics::get)
                     .toList();
-            unsupported.endRound(
-                    listed,
+            Runnable storeRefused = () -> refused.endRound(inSync, this::notStored, this::expire);
+            // The names from before an upgrade are dropped only once those that replace them are stored.
+            unsyncedShares.endRound(
                     complete,
-                    covered.values(),
+                    notMirrored::contains,
                     this::notStored,
-                    () -> refused.endRound(inSync, this::notStored, this::expire));
+                    () -> unsupported.endRound(
+                            listed, complete && unsyncedShares.isStored(), this::notStored, storeRefused));
         }
 
         /** Only a complete read shows that an offset is still gone. A drain does not wait for the expiry unless it needs the room. */

@@ -104,7 +104,8 @@ final class OffsetExpiry {
                 .collect(Collectors.toSet());
         return keys.stream()
                 .filter(key -> key.isShareRepeats()
-                        ? !ShareSync.hasRepeats(mirror, key) || !groups.contains(key.group())
+                        ? UnsupportedGroups.storedType(mirror, key).isEmpty()
+                                && (!ShareSync.hasRepeats(mirror, key) || !groups.contains(key.group()))
                         : (key.isGoneTime() && !needed.contains(key))
                                 || ((key.isWriteBack() || key.isDeadLetters()) && !groups.contains(key.group())))
                 .toList();

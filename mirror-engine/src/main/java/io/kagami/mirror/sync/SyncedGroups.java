@@ -36,11 +36,9 @@ final class SyncedGroups {
         this.mirror = mirror;
     }
 
-    /** Requires that the store is loaded. */
-    void load() {
-        mirror.synced().groupKeys(mirror.name()).stream()
-                .filter(SyncedOffsets.Key::isOffset)
-                .forEach(key -> index(key).putIfAbsent(key, NEVER));
+    void load(List<SyncedOffsets.Key> stored) {
+        stored.stream().filter(SyncedOffsets.Key::isOffset).forEach(key -> index(key)
+                .putIfAbsent(key, NEVER));
     }
 
     private Map<SyncedOffsets.Key, Long> index(SyncedOffsets.Key key) {
@@ -112,7 +110,7 @@ final class SyncedGroups {
                 });
     }
 
-    private boolean isStored(SyncedOffsets.Key key) {
+    boolean isStored(SyncedOffsets.Key key) {
         return mirror.synced().last(mirror.name(), key).isPresent();
     }
 

@@ -3,7 +3,6 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceGroups.Unsupported;
 import io.kagami.protocol.Printable;
@@ -22,7 +21,6 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.common.Uuid;
 
 /**
  * Names the source's groups that use something which the destination lacks. Those that wait for an upgrade are stored, because a failover must name
@@ -34,19 +32,15 @@ public final class UnsupportedGroups {
     private final Map<String, Unsupported> groups = new HashMap<>();
     private final Set<SyncedOffsets.Key> rows = new HashSet<>();
 
-    /** The topics that this coordinator has synced since the upgrade, while any group was named. */
-    private final Set<Uuid> read = new HashSet<>();
-
     UnsupportedGroups(MirrorContext mirror, SyncedGroups synced) {
         this.mirror = mirror;
         this.synced = synced;
     }
 
-    /** Requires that the store is loaded. */
-    void load() {
-        for (SyncedOffsets.Key key : mirror.synced().groupKeys(mirror.name())) {
+    void load(List<SyncedOffsets.Key> stored) {
+        for (SyncedOffsets.Key key : stored) {
             if (key.isShareRepeats()) {
-                storedType(key).ifPresent(type -> {
+                storedType(mirror, key).ifPresent(type -> {
                     rows.add(key);
                     groups.put(key.group(), type);
                 });
@@ -54,7 +48,8 @@ public final class UnsupportedGroups {
         }
     }
 
-    private Optional<Unsupported> storedType(SyncedOffsets.Key key) {
+    /** Empty unless this row of repeats names a group that waits for the upgrade. */
+    static Optional<Unsupported> storedType(MirrorContext mirror, SyncedOffsets.Key key) {
         long value = mirror.synced().last(mirror.name(), key).orElse(ShareSync.NONE);
         return Stream.of(Unsupported.values())
                 .filter(type -> type.code() == value)
@@ -62,45 +57,22 @@ public final class UnsupportedGroups {
     }
 
     /**
-     * Stores what a round has changed. A share group stays named until each mirrored topic has had a sync after the upgrade, which a paused one has
-     * not. {@code done} also runs after a failure.
+     * Stores what a round has changed. {@code done} also runs after a failure.
      *
-     * @param complete whether the listing disproves what an earlier one found
-     * @param covered the topics of which the round has read all partitions
+     * @param complete whether the round disproves what an earlier one found
      */
-    void endRound(
-            Map<String, Unsupported> listed,
-            boolean complete,
-            Collection<Uuid> covered,
-            Consumer<Throwable> failed,
-            Runnable done) {
-        if (groups.isEmpty() && listed.isEmpty() && rows.isEmpty()) {
-            done.run();
-            return;
-        }
-        boolean upgraded = listed.isEmpty() && mirror.cluster().hasFormat8();
-        if (complete && upgraded) {
-            read.addAll(covered);
-        }
-        List<Uuid> unread = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> topic.role().isMirrored())
-                .map(LocalTopic::topicId)
-                .filter(id -> !read.contains(id))
-                .toList();
+    void endRound(Map<String, Unsupported> listed, boolean complete, Consumer<Throwable> failed, Runnable done) {
         if (complete) {
-            groups.values().removeIf(type -> !upgraded || unread.isEmpty() || type == Unsupported.STREAMS);
+            groups.clear();
         }
         groups.putAll(listed);
-        store(unread, failed, done);
-    }
-
-    /** A new row goes under one of these topics, where it must not replace a count of repeats. */
-    private void store(List<Uuid> unread, Consumer<Throwable> failed, Runnable done) {
-        rows.removeIf(key -> storedType(key).isEmpty());
+        rows.removeIf(key -> storedType(mirror, key).isEmpty());
         Set<String> added = new HashSet<>(groups.keySet());
         rows.forEach(key -> added.remove(key.group()));
-        added.forEach(group -> unread.stream()
-                .map(id -> SyncedOffsets.Key.ofShareRepeats(group, id))
+        // A row can go under any topic, but must not replace a count of repeats.
+        added.forEach(group -> mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.role().isMirrored())
+                .map(topic -> SyncedOffsets.Key.ofShareRepeats(group, topic.topicId()))
                 .filter(key -> !ShareSync.hasRepeats(mirror, key))
                 .findFirst()
                 .ifPresent(rows::add));
@@ -112,21 +84,21 @@ public final class UnsupportedGroups {
         synced.put(values, failed, done);
     }
 
-    /** The offsets of a streams group are synced during the upgrade. A share group needs a sync of each of these topics after it. */
-    List<Notice> notices(Collection<String> topics) {
+    /**
+     * The offsets of a streams group are synced during the upgrade. A share group may consume any topic until a round after it has read all groups.
+     *
+     * @param unsyncedShares further share groups to name
+     */
+    List<Notice> notices(Collection<String> topics, Set<String> unsyncedShares) {
         Map<String, Unsupported> waiting = new HashMap<>(groups);
         if (!waiting.isEmpty() && mirror.cluster().hasFormat8()) {
-            List<Set<String>> withOffsets = topics.stream()
-                    .filter(name -> mirror.cluster()
-                            .topic(name)
-                            .filter(topic -> !read.contains(topic.topicId()))
-                            .isPresent())
-                    .map(name -> synced.groupsOf(List.of(name)))
-                    .toList();
+            List<Set<String>> withOffsets =
+                    topics.stream().map(name -> synced.groupsOf(List.of(name))).toList();
             waiting.entrySet()
                     .removeIf(each -> each.getValue() == Unsupported.STREAMS
                             || withOffsets.stream().allMatch(ofTopic -> ofTopic.contains(each.getKey())));
         }
+        unsyncedShares.forEach(group -> waiting.put(group, Unsupported.SHARE));
         return notices(waiting, mirror.config().syncs().groups());
     }
 

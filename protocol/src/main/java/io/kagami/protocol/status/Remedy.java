@@ -98,7 +98,7 @@ public enum Remedy {
             "Restore it on the source after a drill, or start it by name on the destination if its applications have moved"),
     CHECK_UPSTREAM("Run `kagami mirrors check ...` on each upstream mirror, and drain a chain from its origin onwards"),
     FINISH_GROUP_UPGRADE(
-            "Finish the upgrade, resume paused topics and wait for a sync before these applications move. After a failover, set the offsets of a share group before it starts"),
+            "Finish any upgrade, resume paused topics and wait for a sync before these applications move. After a failover, set the offsets of a share group before it starts"),
     COPY_ACKNOWLEDGEMENTS(
             "Where a group has acknowledged nothing yet, set its start offset on the other cluster. For other groups, groups.share.acknowledgements=true and CLUSTER_ACTION there avoid these repeats"),
     ALLOW_CLUSTER_ACTION("Grant it there, or set groups.share.acknowledgements=false"),

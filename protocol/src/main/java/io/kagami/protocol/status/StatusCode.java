@@ -259,7 +259,7 @@ public enum StatusCode {
             "the configs of these groups cannot be read on the source and are not synced: {groups}",
             Remedy.ALLOW_GROUP_CONFIGS),
     SHARE_GROUPS(
-            "these share groups may lack offsets until each topic is synced with all nodes upgraded: {groups}",
+            "these share groups may lack offsets until a sync finds their topics mirroring and all nodes upgraded: {groups}",
             Remedy.FINISH_GROUP_UPGRADE),
     STREAMS_GROUPS("streams groups are not served until all nodes are upgraded: {groups}", Remedy.FINISH_GROUP_UPGRADE),
     SHARE_REPEATS(

@@ -30,6 +30,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The share group q reads tin, which has 30 records, and writes tout. */
@@ -307,13 +308,55 @@ class ShareGroupsTest {
             world.crash(false);
             failOver();
 
-            String unsynced = StatusCode.SHARE_GROUPS.of("q").text();
-            assertThat(Stops.receipt(world, "tin").differences())
-                    .filteredOn(unsynced::equals)
-                    .hasSize(resumed ? 0 : 1);
+            assertThat(receiptNamesUnsyncedGroup("tin")).isEqualTo(!resumed);
+            assertThat(receiptNamesUnsyncedGroup("tout")).isFalse();
             assertThat(Stops.receipt(world, "tout").differences())
-                    .contains(StatusCode.SHARE_REPEATS.of(1, "q").text())
-                    .doesNotContain(unsynced);
+                    .contains(StatusCode.SHARE_REPEATS.of(1, "q").text());
+        });
+    }
+
+    private boolean receiptNamesUnsyncedGroup(String topic) {
+        return Stops.receipt(world, topic)
+                .differences()
+                .contains(StatusCode.SHARE_GROUPS.of("q").text());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+    void aGroupThatBeginsDuringAPauseIsNamedForThatTopicUntilItIsDeleted(boolean upgraded, boolean deleted) {
+        simulateWhole(() -> {
+            ok(world.operator.pause("tin"));
+            world.source.stopAll();
+            acceptOnSource(0, 20);
+            if (upgraded) {
+                restartAfterFormat7();
+            }
+            world.source.startAll();
+            world.run(10 * ROUND_MS);
+            if (deleted) {
+                world.source.shares.clear();
+                world.run(2 * ROUND_MS);
+            }
+            world.source.stopAll();
+            world.crash(false);
+            failOver();
+
+            assertThat(receiptNamesUnsyncedGroup("tin")).isEqualTo(!deleted);
+            assertThat(receiptNamesUnsyncedGroup("tout")).isFalse();
+        });
+    }
+
+    @Test
+    void aGroupThatWasSyncedBeforeAPauseIsNotNamed() {
+        simulateWhole(() -> {
+            acceptOnSource(0, 20);
+            ok(world.operator.pause("tin"));
+            acceptOnSource(20, 25);
+            failOver();
+
+            assertThat(receiptNamesUnsyncedGroup("tin")).isFalse();
+            assertThat(pending())
+                    .containsExactlyElementsOf(LongStream.range(20, 30).boxed().toList());
         });
     }
 
@@ -333,9 +376,7 @@ class ShareGroupsTest {
             }
             failOver();
 
-            assertThat(Stops.receipt(world, "tin").differences())
-                    .filteredOn(StatusCode.SHARE_GROUPS.of("q").text()::equals)
-                    .hasSize(sourceReturns ? 0 : 1);
+            assertThat(receiptNamesUnsyncedGroup("tin")).isEqualTo(!sourceReturns);
         });
     }
 
