@@ -220,6 +220,34 @@ class ShareGroupsIT {
     }
 
     @Test
+    void aGroupThatBeginsDuringAPauseIsNamedUntilItsTopicIsSynced() throws Exception {
+        List<String> paused = List.of("resumed", "stopped");
+        mirror("running");
+        paused.forEach(ShareGroupsIT::mirror);
+        commands.awaitMirrored(paused);
+        commands.run("pause", paused);
+        for (String name : paused) {
+            processRound(Side.KAFKA, name, 0);
+        }
+        awaitUnsynced("resumed, stopped");
+
+        commands.run("resume", List.of("resumed"));
+        awaitUnsynced("stopped");
+        assertThat(commands.run("failover", List.of("stopped")).out())
+                .contains(StatusCode.SHARE_GROUPS.of("stopped").text());
+        drain("resumed");
+        assertThat(pending(Side.KAGAMI, "resumed")).map(Delivery::offset).contains((long) RELEASED);
+    }
+
+    private static void awaitUnsynced(String groups) {
+        commands.await(mirror -> assertThat(mirror.syncs())
+                .flatMap(sync -> sync.details().differences())
+                .filteredOn(note -> note.is(StatusCode.SHARE_GROUPS))
+                .map(note -> note.values().get("groups"))
+                .containsExactly(groups));
+    }
+
+    @Test
     void aHandoverSetsTheStartOfAPartitionThatWasAddedWhileTheGroupWasEmpty() throws Exception {
         mirror("grown");
         drain("grown");
