@@ -14,8 +14,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
@@ -73,6 +75,10 @@ final class DamageCheckpoint {
         return List.copyOf(ranges);
     }
 
+    private static String text(List<DamagedRange> ranges) {
+        return ranges.stream().map(range -> line(range) + "\n").collect(Collectors.joining());
+    }
+
     private static String line(DamagedRange range) {
         String fields =
                 range.startOffset() + " " + range.endOffset() + " " + range.affectedOffset() + " " + range.state();
@@ -126,12 +132,16 @@ final class DamageCheckpoint {
                         .toList());
     }
 
-    /** Drops the ranges below the log start, and rewrites a file that has changed. */
+    /** Drops the ranges below the log start, and rewrites or removes a file that has changed. */
     void scrub(long startOffset) throws IOException {
         List<DamagedRange> current = within(startOffset, Long.MAX_VALUE);
         for (Path file : files(directory)) {
-            if (!ranges.isEmpty() && !current.equals(readFile(disk, file))) {
+            Optional<String> stored = Checkpoint.readText(disk, file);
+            if (!ranges.isEmpty() && !stored.equals(Optional.of(text(current)))) {
                 store(current);
+            } else if (ranges.isEmpty() && stored.isPresent()) {
+                // No entry was valid. The original bytes stay, because the log may still have their placeholders.
+                disk.delete(file);
             }
         }
     }
@@ -149,9 +159,7 @@ final class DamageCheckpoint {
             disk.delete(file);
             disk.forceDirectory(directory);
         } else {
-            StringBuilder text = new StringBuilder();
-            next.forEach(range -> text.append(line(range)).append('\n'));
-            Checkpoint.writeWithCopy(disk, file, text.toString());
+            Checkpoint.writeWithCopy(disk, file, text(next));
         }
         ranges = List.copyOf(next);
     }

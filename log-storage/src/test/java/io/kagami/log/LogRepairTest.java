@@ -242,6 +242,24 @@ class LogRepairTest {
                 .hasSize(copyExists ? 0 : 1);
     }
 
+    @Test
+    void aScrubRemovesACheckpointWithoutAValidEntryAndFindsItsRangeAgain() throws Exception {
+        RepairedLog damaged = replica(PLAIN, 0);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        damaged.repair(RepairedLog.DOWN);
+        for (Path file : damaged.files("damage-checkpoint.*")) {
+            RepairedLog.flip(file, 0, 0);
+        }
+        damaged.crashAndStart();
+
+        damaged.scrub();
+        assertThat(damaged.files(".*\\.damaged")).hasSize(1);
+        damaged.repair(replica(PLAIN, 0));
+        assertThat(offsets(damaged)).hasSize(20);
+        assertThat(damaged.files("damage-checkpoint.*")).isEmpty();
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 3})
     void aCopyWithAnotherHistoryIsNotUsed(int epoch) throws Exception {
