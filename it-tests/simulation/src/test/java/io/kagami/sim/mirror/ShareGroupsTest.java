@@ -308,17 +308,17 @@ class ShareGroupsTest {
             world.crash(false);
             failOver();
 
-            assertThat(receiptNamesUnsyncedGroup("tin")).isEqualTo(!resumed);
-            assertThat(receiptNamesUnsyncedGroup("tout")).isFalse();
+            assertNamedAsUnsynced("tin", !resumed);
+            assertNamedAsUnsynced("tout", false);
             assertThat(Stops.receipt(world, "tout").differences())
                     .contains(StatusCode.SHARE_REPEATS.of(1, "q").text());
         });
     }
 
-    private boolean receiptNamesUnsyncedGroup(String topic) {
-        return Stops.receipt(world, topic)
-                .differences()
-                .contains(StatusCode.SHARE_GROUPS.of("q").text());
+    private void assertNamedAsUnsynced(String topic, boolean named) {
+        assertThat(Stops.receipt(world, topic).differences())
+                .filteredOn(StatusCode.SHARE_GROUPS.of("q").text()::equals)
+                .hasSize(named ? 1 : 0);
     }
 
     @ParameterizedTest
@@ -341,8 +341,8 @@ class ShareGroupsTest {
             world.crash(false);
             failOver();
 
-            assertThat(receiptNamesUnsyncedGroup("tin")).isEqualTo(!deleted);
-            assertThat(receiptNamesUnsyncedGroup("tout")).isFalse();
+            assertNamedAsUnsynced("tin", !deleted);
+            assertNamedAsUnsynced("tout", false);
         });
     }
 
@@ -354,7 +354,7 @@ class ShareGroupsTest {
             acceptOnSource(20, 25);
             failOver();
 
-            assertThat(receiptNamesUnsyncedGroup("tin")).isFalse();
+            assertNamedAsUnsynced("tin", false);
             assertThat(pending())
                     .containsExactlyElementsOf(LongStream.range(20, 30).boxed().toList());
         });
@@ -376,7 +376,7 @@ class ShareGroupsTest {
             }
             failOver();
 
-            assertThat(receiptNamesUnsyncedGroup("tin")).isEqualTo(!sourceReturns);
+            assertNamedAsUnsynced("tin", !sourceReturns);
         });
     }
 
