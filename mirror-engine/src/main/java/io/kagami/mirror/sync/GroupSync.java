@@ -141,7 +141,7 @@ final class GroupSync {
     void load() {
         List<SyncedOffsets.Key> stored = mirror.synced().groupKeys(mirror.name());
         synced.load(stored);
-        refused.load();
+        refused.load(stored);
         unsupported.load(stored);
         unsyncedShares.load(stored);
     }

@@ -34,9 +34,8 @@ final class RefusedGroups {
         this.synced = synced;
     }
 
-    /** Requires that the store is loaded. */
-    void load() {
-        stored().forEach(key -> add(known, key));
+    void load(List<SyncedOffsets.Key> stored) {
+        stored.stream().filter(SyncedOffsets.Key::isRefusal).forEach(key -> add(known, key));
     }
 
     private List<SyncedOffsets.Key> stored() {
