@@ -90,6 +90,9 @@ public interface LocalCluster {
     /** Whether all nodes have format version 8. */
     boolean hasFormat8();
 
+    /** Whether all nodes have format version 9. */
+    boolean hasFormat9();
+
     Optional<LocalTopic> topic(String name);
 
     Set<String> topicNames();

@@ -93,6 +93,11 @@ public final class Brokers {
         return metadataVersion > Registration.VERSION_5;
     }
 
+    /** Whether every node has metadata version 7, and so knows the records, ledger kinds and rules of format version 9. */
+    public boolean hasFormat9() {
+        return metadataVersion > Registration.VERSION_6;
+    }
+
     /** Whether the nodes differ at most in what changes while they run, so that every {@link ReplicationPolicy} is the same. */
     public boolean sameRegistrations(Brokers other) {
         return nodes.size() == other.nodes.size()

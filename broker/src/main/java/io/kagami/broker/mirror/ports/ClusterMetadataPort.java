@@ -221,6 +221,11 @@ public final class ClusterMetadataPort implements LocalCluster {
     }
 
     @Override
+    public boolean hasFormat9() {
+        return cluster.image().brokers().hasFormat9();
+    }
+
+    @Override
     public Leadership leadership() {
         return leadership;
     }
