@@ -74,6 +74,11 @@ final class OffsetWriteBack {
 
     private final Set<String> overruled = new TreeSet<>();
 
+    /** The written offsets that the sync does not know yet. All groups share one store at a time. */
+    private final Map<SyncedOffsets.Key, SyncedOffset> unstored = new HashMap<>();
+
+    private boolean storing;
+
     OffsetWriteBack(
             MirrorContext mirror, SourceCluster source, GroupSync sync, SyncedGroups synced, WriteBackMarks marks) {
         this.marks = marks;
@@ -117,7 +122,7 @@ final class OffsetWriteBack {
 
     /** Makes the next sync apply the source's offsets, also lower ones. The groups must have given up their partitions. */
     void yieldConflicts(Set<String> idle, Runnable done) {
-        Map<SyncedOffsets.Key, SyncedOffset> pending = new HashMap<>();
+        Map<SyncedOffsets.Key, SyncedOffset> pending = takeUnstored();
         idle.forEach(group -> pending.putAll(conflicts.getOrDefault(group, Map.of())));
         Set<String> stored = new HashSet<>(idle);
         sync.store(pending, failure -> stored.clear(), () -> {
@@ -129,6 +134,7 @@ final class OffsetWriteBack {
     void clear() {
         groups().forEach(this::forget);
         conflicts.clear();
+        unstored.clear();
         overruled.clear();
     }
 
@@ -270,22 +276,51 @@ final class OffsetWriteBack {
                 moved.expected.get(at).remove(current.getOrDefault(at, -1L));
                 moved.expect(at, own.offset());
             });
-            return storeRewinds(group, changed);
+            return storeWritten(group, changed);
         });
     }
 
-    /** A source offset below the stored one counts as somebody else's rewind, so the group's own must lower the stored one. */
-    private CompletableFuture<Void> storeRewinds(String group, Map<At, Committed> written) {
+    /**
+     * A source offset below the stored one counts as somebody else's rewind, so the stored one must follow each commit. Otherwise a reset between
+     * two syncs would pass for an older commit. The group's next step waits only for the store of its own rewind.
+     */
+    private CompletableFuture<Void> storeWritten(String group, Map<At, Committed> written) {
         Map<SyncedOffsets.Key, SyncedOffset> lowered = new HashMap<>();
         written.forEach((at, own) -> {
             SyncedOffset last = synced.get(key(group, at));
-            if (last != null && own.offset() >= 0 && own.offset() < last.sourceOffset()) {
-                lowered.put(key(group, at), new SyncedOffset(own.offset(), SyncedOffset.State.SYNCED));
+            if (own.offset() >= 0) {
+                unstored.remove(key(group, at));
+                (last != null && own.offset() < last.sourceOffset() ? lowered : unstored)
+                        .put(key(group, at), new SyncedOffset(own.offset(), SyncedOffset.State.SYNCED));
             }
         });
+        storeAdvances();
         CompletableFuture<Void> stored = new CompletableFuture<>();
         sync.store(lowered, stored::completeExceptionally, () -> stored.complete(null));
         return stored;
+    }
+
+    private void storeAdvances() {
+        if (storing || unstored.isEmpty()) {
+            return;
+        }
+        storing = true;
+        sync.store(
+                takeUnstored(),
+                failure -> LOG.atWarn()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log("Cannot store the written-back offsets; the next group sync stores them"),
+                () -> {
+                    storing = false;
+                    storeAdvances();
+                });
+    }
+
+    private Map<SyncedOffsets.Key, SyncedOffset> takeUnstored() {
+        Map<SyncedOffsets.Key, SyncedOffset> taken = new HashMap<>(unstored);
+        unstored.clear();
+        return taken;
     }
 
     /** Without a mark, as before format 8, a predecessor's commits are only known to lie between the last synced offset and the group's own. */

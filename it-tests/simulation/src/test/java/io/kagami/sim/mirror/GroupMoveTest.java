@@ -177,6 +177,31 @@ class GroupMoveTest extends GroupMoveFixture {
         });
     }
 
+    @ParameterizedTest
+    @CsvSource({"15, false", "7, false", "15, true"})
+    void aResetOfAStoppedGroupBetweenTwoSyncsWins(long reset, boolean restarted) {
+        simulate(1, 1, () -> {
+            ok(world.operator.alter("groups.sync.interval.ms", "600000"));
+            leaveSource(7);
+            assertStartsAt(7);
+            member.commit(25);
+            member.leave();
+            world.await("the write-back", () -> onSource() == 25);
+            world.run(MOVE_MS);
+
+            leaveSource(reset);
+            if (restarted) {
+                world.crash(false);
+                world.run(20_000);
+            }
+            member = new MovingMember(world);
+
+            assertStartsAt(reset);
+            assertThat(onSource()).isEqualTo(reset);
+            assertThat(world.committed(GROUP, TOPIC, 0)).isEqualTo(reset);
+        });
+    }
+
     @Test
     void aRewindThatOnlyTheSyncHasSeenSurvivesTheCoordinator() {
         simulate(1, 1, () -> {
