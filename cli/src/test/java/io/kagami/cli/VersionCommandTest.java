@@ -24,7 +24,7 @@ class VersionCommandTest {
     @Test
     void printsTheReleaseTheCommitAndTheFormatVersion() {
         assertThat(shell.run("version")).isZero();
-        assertThat(shell.out()).matches("kagami \\d\\S+\ncommit ([0-9a-f]{8}|unknown)\nformat version 8\n");
+        assertThat(shell.out()).matches("kagami \\d\\S+\ncommit ([0-9a-f]{8}|unknown)\nformat version 9\n");
 
         assertThat(shell.run("version", "--json")).isZero();
         assertThat(JsonText.read(shell.out()))
