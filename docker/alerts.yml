@@ -71,6 +71,14 @@ groups:
           summary: "The consistent cut of mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} old."
           remedy: "Read what it waits for in kagami mirrors describe -- {{ $labels.mirror }}. Resume paused topics, and remove the lag."
 
+      - alert: KagamiUnreadRecordsDeleted
+        expr: sum by (job, mirror) (kagami_mirror_ledger_unacknowledged_entries{kind="UNREAD_DELETED"}) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read."
+          remedy: "To bring them back, follow docs/mirror/undo.md. kagami ledger --mirror={{ $labels.mirror }} names the groups and the salvage files."
+
       - alert: KagamiMirrorRetentionGap
         expr: |
           sum by (job, mirror) (increase(kagami_mirror_retention_gaps_total[15m])) > 0

@@ -39,6 +39,7 @@ tests:
         eval_time: 2m
         exp_samples:
           - {labels: '{alertname="KagamiMirrorRetentionGap"}', value: 1}
+          - {labels: '{alertname="KagamiUnreadRecordsDeleted"}', value: 1}
           - {labels: '{alertname="KagamiPushFailed"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
         eval_time: 3m
@@ -95,6 +96,7 @@ tests:
       - {series: 'kagami_mirror_retention_gaps_total{job="kagami", mirror="m"}', values: 0 1x5}
       - {series: 'kagami_last_incident_timestamp_seconds{job="kagami"}', values: 0 60x5}
       - {series: 'kagami_mirror_ledger_unacknowledged_entries{job="kagami", mirror="m", kind="RETENTION_GAP"}', values: 0 1 1 0x3}
+      - {series: 'kagami_mirror_ledger_unacknowledged_entries{job="kagami", mirror="m", kind="UNREAD_DELETED"}', values: 0 1 1 0x3}
       - {series: 'kagami_mirror_ledger_unacknowledged_entries{job="kagami", kind="LOG_LOST"}', values: 0 1 1 0x3}
       - {series: 'kagami_mirror_source_records_after_drain{job="kagami", mirror="m"}', values: 0 0 0 7x3}
     promql_expr_test:

@@ -25,6 +25,9 @@ public interface LogView {
 
     long sizeInBytes();
 
+    /** The size of the batches that end at or above the offset. Reads an index. */
+    long sizeFrom(long offset);
+
     /**
      * Whole batches from the one that contains {@code offset} (or the first after a hole) on, all from one segment.
      * Batches that start at or above {@code upperOffset} are left out. At most {@code bytesMax} bytes, but

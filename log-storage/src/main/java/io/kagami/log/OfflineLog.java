@@ -189,6 +189,11 @@ final class OfflineLog implements PartitionLog, LogView {
     }
 
     @Override
+    public long sizeFrom(long offset) {
+        return 0;
+    }
+
+    @Override
     public long sizeInBytes() {
         return 0;
     }

@@ -15,8 +15,10 @@ import java.nio.file.Path;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Base64;
+import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 
 /**
@@ -65,6 +67,7 @@ final class SalvageFiles {
     /**
      * Copies the whole batches from the one that contains {@code from} (or the first after it) up to those that start below {@code to}; empty
      * when there are none. The same range with the same bytes is the same file; with other bytes it is another one, and both stay.
+     * The markers of the copied transactions are included, also those from {@code to} on.
      *
      * @throws StorageFault when the disk fails; there is no file then, or the one from before
      * @throws IllegalArgumentException when the log is cut meanwhile
@@ -147,31 +150,51 @@ final class SalvageFiles {
     private long write(PartitionLog log, long from, long to, Path temporary, MessageDigest digest) throws IOException {
         long bytes = 0;
         long offset = from;
+        Set<Long> open = new HashSet<>();
         try (DiskFile out = disk.open(temporary)) {
             while (true) {
                 // a new view each time: retention may take the oldest segments away meanwhile
                 LogView view = log.view();
                 offset = Math.max(offset, view.startOffset());
-                if (offset >= Math.min(to, view.endOffset())) {
+                boolean markersOnly = offset >= to;
+                if (offset >= view.endOffset() || (markersOnly && open.isEmpty())) {
                     break;
                 }
-                Optional<LogSlice> read = view.read(offset, to, CHUNK_BYTES, true);
+                long upperOffset = markersOnly ? view.endOffset() : to;
+                Optional<LogSlice> read = view.read(offset, upperOffset, CHUNK_BYTES, true);
                 if (read.isEmpty()) {
-                    break;
+                    offset = upperOffset;
+                    continue;
                 }
                 ByteBuffer chunk;
                 try (LogSlice slice = read.get()) {
                     chunk = bytesOf(slice);
                 }
+                offset = nextOffset(chunk);
+                chunk = select(chunk, markersOnly, open);
                 digest.update(chunk.duplicate());
                 requireSpace(chunk.remaining());
                 out.write(chunk.duplicate(), bytes);
                 bytes += chunk.remaining();
-                offset = nextOffset(chunk);
             }
             out.force();
         }
         return bytes;
+    }
+
+    /** Returns the batches that belong in the file, and updates the producers whose transactions are open in it. */
+    private static ByteBuffer select(ByteBuffer batches, boolean markersOnly, Set<Long> open) {
+        ByteBuffer markers = ByteBuffer.allocate(markersOnly ? batches.limit() : 0);
+        for (int at = 0; at < batches.limit(); at += BatchHeader.sizeInBytes(batches, at)) {
+            if (BatchHeader.control(batches, at)) {
+                if (open.remove(BatchHeader.producerId(batches, at)) && markersOnly) {
+                    markers.put(batches.slice(at, BatchHeader.sizeInBytes(batches, at)));
+                }
+            } else if (!markersOnly && BatchHeader.transactional(batches, at)) {
+                open.add(BatchHeader.producerId(batches, at));
+            }
+        }
+        return markersOnly ? markers.flip() : batches;
     }
 
     private static ByteBuffer bytesOf(LogSlice slice) throws IOException {

@@ -189,6 +189,29 @@ final class SegmentedView implements LogView {
     }
 
     @Override
+    public long sizeFrom(long offset) {
+        long from = Math.max(offset, startOffset);
+        if (from >= endOffset) {
+            return 0;
+        }
+        int first = segments.floor(from);
+        long bytes = 0;
+        for (int i = first + 1; i < segments.count(); i++) {
+            bytes += limit(i);
+        }
+        Segment segment = segments.get(first);
+        lease(segment);
+        try {
+            BatchScan found = segment.find(from, limit(first), WINDOW.get());
+            return found == null ? bytes : bytes + limit(first) - found.position();
+        } catch (IOException | InternalError e) {
+            throw failed(segment, e);
+        } finally {
+            release(segment);
+        }
+    }
+
+    @Override
     public long maxProducerId() {
         return maxProducerId;
     }

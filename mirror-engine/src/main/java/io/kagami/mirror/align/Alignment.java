@@ -26,6 +26,7 @@ import io.kagami.mirror.source.OffsetLookup.Response;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceCluster.Leader;
 import io.kagami.mirror.source.SourceMirrors;
+import io.kagami.mirror.status.DeletionCheck;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.protocol.status.Notice;
@@ -80,6 +81,7 @@ public final class Alignment {
             SourceCluster source,
             BatchProbe probe,
             RetentionCheck retention,
+            DeletionCheck deletions,
             LeaderEvents events) {
         this.mirror = mirror;
         this.source = source;
@@ -89,7 +91,7 @@ public final class Alignment {
         this.guard = new TruncationGuard(source);
         this.recopyCheck = new RecopyCheck(mirror, source, retention);
         this.planner = new TruncationPlanner(mirror, source, truncator, guard);
-        this.gaps = new RetentionGaps(mirror, source, planner, truncator, guard, retention, events);
+        this.gaps = new RetentionGaps(mirror, source, planner, truncator, guard, retention, deletions, events);
     }
 
     /** The action of LOG_ALIGNMENT. */

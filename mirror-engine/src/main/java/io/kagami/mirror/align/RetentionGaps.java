@@ -16,6 +16,8 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Result;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.DeletionCheck;
+import io.kagami.mirror.status.DeletionCheck.Deletion;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.RetentionCheck.Verdict;
 import io.kagami.protocol.records.RecordSlices;
@@ -44,6 +46,7 @@ final class RetentionGaps {
     private final LogTruncator truncator;
     private final TruncationGuard guard;
     private final RetentionCheck retention;
+    private final DeletionCheck deletions;
     private final LeaderEvents events;
 
     /**
@@ -84,6 +87,7 @@ final class RetentionGaps {
             LogTruncator truncator,
             TruncationGuard guard,
             RetentionCheck retention,
+            DeletionCheck deletions,
             LeaderEvents events) {
         this.events = events;
         this.mirror = mirror;
@@ -92,6 +96,7 @@ final class RetentionGaps {
         this.truncator = truncator;
         this.guard = guard;
         this.retention = retention;
+        this.deletions = deletions;
     }
 
     /**
@@ -110,12 +115,28 @@ final class RetentionGaps {
                 handle(gap, follow);
             } else if (verdict != Verdict.DELETE) {
                 loseRecords(gap);
-            } else if (gap.sourceStart() > handedOver) {
-                loseRecords(gap.from(handedOver));
             } else {
-                follow.run();
+                unlessUnread(
+                        gap,
+                        handedOver,
+                        gap.sourceStart() > handedOver ? () -> loseRecords(gap.from(handedOver)) : follow);
             }
         }));
+    }
+
+    /** A failover restores the handed-over records, so the partition halts if a group still needs them, or if that cannot be known. */
+    private void unlessUnread(Gap gap, long handedOver, Runnable delete) {
+        Consumer<String> keep = reason -> {
+            if (planner.permitted(gap.part(), Permit.TRUNCATE_LOCAL)) {
+                restart(gap);
+            } else {
+                halt(gap, kept(gap, reason));
+            }
+        };
+        mirror.onLoop(
+                deletions.findMistakeInCopyBack(new Deletion(gap.id(), 0, Math.min(gap.sourceStart(), handedOver), -1)),
+                gap.ifCurrent(mistake -> mistake.ifPresentOrElse(keep, delete)),
+                gap.ifCurrent(failure -> keep.accept(Texts.reason(failure))));
     }
 
     private void loseRecords(Gap gap) {
@@ -138,15 +159,14 @@ final class RetentionGaps {
                 switch (verdict) {
                     case DELETE -> pass(gap);
                     case UNKNOWN -> loseRecords(gap);
-                    case HELD, OWN_RETENTION -> halt(gap, kept(gap, verdict));
+                    case HELD -> halt(gap, kept(gap, "a retention change is held"));
+                    case OWN_RETENTION -> halt(gap, kept(gap, "the destination topic has its own retention"));
                 }
             }));
         }
     }
 
-    private Notice kept(Gap gap, Verdict verdict) {
-        String reason =
-                verdict == Verdict.HELD ? "a retention change is held" : "the destination topic has its own retention";
+    private Notice kept(Gap gap, String reason) {
         // The retained records of a handover would be deleted too.
         long start = gap.at().isEmpty() ? gap.firstMissing() : gap.at().startOffset();
         long end = Math.max(gap.at().endOffset(), Math.min(gap.sourceStart(), mirror.handedOverOffset(gap.id())));

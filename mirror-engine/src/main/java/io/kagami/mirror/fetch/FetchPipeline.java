@@ -9,6 +9,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.DeletionCheck;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.status.Notice;
@@ -43,7 +44,8 @@ public final class FetchPipeline {
             SourceCluster source,
             FlightBudget budget,
             BatchProbe probe,
-            RetentionCheck retention) {
+            RetentionCheck retention,
+            DeletionCheck deletions) {
         this.mirror = mirror;
         this.source = source;
         this.budget = budget;
@@ -52,7 +54,7 @@ public final class FetchPipeline {
         this.blocked = new BlockedLogs(mirror, pool);
         this.priority = new PriorityGate(mirror, () -> partitions, pool);
         this.compaction = new CompactionWatch(mirror, pool);
-        this.starts = new LogStartFollower(mirror, retention);
+        this.starts = new LogStartFollower(mirror, retention, deletions);
         this.recreated = new RecreatedTopics(mirror);
         this.responses = new FetchResponseHandler(mirror, source, pool, compaction, starts, recreated, probe, blocked);
     }

@@ -1,8 +1,11 @@
 package io.kagami.mirror.fetch;
 
 import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.status.DeletionCheck;
+import io.kagami.mirror.status.DeletionCheck.Deletion;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.RetentionCheck.Verdict;
 import io.kagami.protocol.Causes;
@@ -13,26 +16,31 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Moves local log start offsets after the source's, where {@link RetentionCheck} allows it. Used on the mirror's loop only. */
+/** Moves local log start offsets after the source's, where {@link RetentionCheck} and {@link DeletionCheck} allow it. Used on the mirror's loop only. */
 final class LogStartFollower {
     private static final Logger LOG = LoggerFactory.getLogger(LogStartFollower.class);
-    /** After this many checks without a verdict, appends no longer wait for the log start to move. */
-    private static final int FAILED_CHECKS_MAX = 3;
+    /** After this long, appends no longer wait for the log start to move. */
+    private static final long APPEND_WAIT_MS = 2_000;
+
+    private static final long REVIEW_RETRY_MS = 10_000;
 
     private final LeaderContext mirror;
     private final RetentionCheck guard;
-    /** The partitions with a move under way, and how many of its checks have failed. */
-    private final Map<PartitionFetch, Integer> moving = new HashMap<>();
+    private final DeletionCheck deletions;
+    /** The partitions with a move under way, and when it began. */
+    private final Map<PartitionFetch, Long> moving = new HashMap<>();
 
-    LogStartFollower(LeaderContext mirror, RetentionCheck guard) {
+    LogStartFollower(LeaderContext mirror, RetentionCheck guard, DeletionCheck deletions) {
         this.mirror = mirror;
         this.guard = guard;
+        this.deletions = deletions;
     }
 
     /** Whether the partition keeps records that the source has deleted, so that nothing may wait for its log start to move. */
     boolean keeps(PartitionFetch part) {
         return guard.keeps(part.id().topic())
-                || moving.getOrDefault(part, 0) >= FAILED_CHECKS_MAX
+                || moving.getOrDefault(part, Long.MAX_VALUE)
+                        <= mirror.executor().elapsedMs() - APPEND_WAIT_MS
                 || isCopyStart(part, part.sourceStart())
                 || part.heldOffset() < part.sourceStart();
     }
@@ -58,24 +66,57 @@ final class LogStartFollower {
             return; // a retention gap, which alignment handles
         }
         long target = Math.min(Math.min(part.sourceStart(), part.heldOffset()), at.endOffset());
-        if (target > at.startOffset() && part.phase() == Phase.MIRRORING && !isCopyStart(part, part.sourceStart())) {
-            moving.put(part, 0);
+        long deletedEnd = Math.min(part.sourceStart(), at.endOffset());
+        // The review does not wait for the cut, because a consumer soon resets its offset.
+        boolean due = target > at.startOffset() || deletedEnd > Math.max(at.startOffset(), part.reviewedOffset());
+        if (due && part.phase() == Phase.MIRRORING && !isCopyStart(part, part.sourceStart())) {
+            moving.put(part, mirror.executor().elapsedMs());
             long action = part.owner().action();
-            check(part, target, () -> part.owner().action() == action);
+            BooleanSupplier current = () -> part.owner().action() == action;
+            check(part, current, () -> review(part, deletedEnd, current, () -> advance(part, target, current)));
         }
     }
 
-    private void check(PartitionFetch part, long target, BooleanSupplier current) {
+    private void check(PartitionFetch part, BooleanSupplier current, Runnable delete) {
         guard.check(part.id().topic(), current, verdict -> {
             if (verdict == Verdict.DELETE && !isCopyStart(part, part.sourceStart())) {
-                advance(part, target, current);
+                delete.run();
             } else if (verdict == Verdict.UNKNOWN && current.getAsBoolean()) {
-                moving.merge(part, 1, Integer::sum);
-                check(part, target, current);
+                check(part, current, delete);
             } else {
                 moving.remove(part);
             }
         });
+    }
+
+    private void review(PartitionFetch part, long endOffset, BooleanSupplier current, Runnable delete) {
+        if (endOffset <= part.reviewedOffset()) {
+            delete.run();
+            return;
+        }
+        mirror.onLoop(
+                deletions.review(new Deletion(part.id(), part.reviewedOffset(), endOffset, part.sourceEnd())),
+                reviewed -> {
+                    if (current.getAsBoolean()) {
+                        part.onReviewed(endOffset);
+                        delete.run();
+                    } else {
+                        moving.remove(part);
+                    }
+                },
+                failure -> {
+                    LOG.atWarn()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("partition", part)
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("Keeping records that the source has deleted");
+                    mirror.executor().after(REVIEW_RETRY_MS, () -> {
+                        moving.remove(part);
+                        if (current.getAsBoolean()) {
+                            follow(part);
+                        }
+                    });
+                });
     }
 
     private void advance(PartitionFetch part, long target, BooleanSupplier current) {

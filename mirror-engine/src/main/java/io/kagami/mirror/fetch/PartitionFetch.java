@@ -47,6 +47,8 @@ public final class PartitionFetch {
     private OptionalLong recreation = OptionalLong.empty();
     private long sourceStart = -1;
     private long sourceEnd = -1;
+    private long reviewedOffset;
+    private long reviewedInAction;
     private Moment measuredAt = Moment.NEVER;
     private Moment caughtUpAt = Moment.NEVER;
     private ReplicatedCatchUp replicated = new ReplicatedCatchUp();
@@ -163,6 +165,16 @@ public final class PartitionFetch {
 
     public void onSourceStart(long offset) {
         sourceStart = offset;
+    }
+
+    /** The source's deletions below this offset are ordinary, or salvaged. A new action may have truncated the log, and so resets it. */
+    long reviewedOffset() {
+        return reviewedInAction == owner().action() ? reviewedOffset : 0;
+    }
+
+    void onReviewed(long offset) {
+        reviewedOffset = offset;
+        reviewedInAction = owner().action();
     }
 
     long sourceEnd() {

@@ -17,6 +17,16 @@ final class LogHeaders {
     private static final int SLICE_BYTES = 64 << 20;
 
     private final ByteBuffer window = ByteBuffer.allocate(WINDOW_BYTES);
+    private final int sliceBytes;
+
+    LogHeaders() {
+        this(SLICE_BYTES);
+    }
+
+    /** The log verifies each slice of old batches as a whole, so a reader that ends early needs small ones. */
+    LogHeaders(int sliceBytes) {
+        this.sliceBytes = sliceBytes;
+    }
 
     /**
      * Returns the offset up to which it has read, which is {@code toOffset} unless the reader or the limit has ended it.
@@ -26,7 +36,7 @@ final class LogHeaders {
     long read(LogView view, long fromOffset, long toOffset, long bytesMax, HeaderReader reader) {
         long offset = fromOffset;
         for (long bytes = 0; offset < toOffset && bytes < bytesMax; ) {
-            try (LogSlice slice = view.read(offset, toOffset, SLICE_BYTES, true).orElse(null)) {
+            try (LogSlice slice = view.read(offset, toOffset, sliceBytes, true).orElse(null)) {
                 if (slice == null) {
                     return toOffset;
                 }

@@ -30,6 +30,7 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.DeletionCheck;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.LogStatus;
@@ -92,6 +93,7 @@ public final class MirrorLeader implements LeaderCalls {
             SourceCluster source,
             FlightBudget budget,
             RetentionCheck retention,
+            DeletionCheck deletions,
             LeaderEvents events) {
         this.mirror = mirror;
         this.deltas = mirror.cluster().topicDeltas(mirror.name());
@@ -100,8 +102,8 @@ public final class MirrorLeader implements LeaderCalls {
         this.forwards =
                 new ForwardLeader(mirror, source, id -> partitions.find(id).map(PartitionLifecycle::fetch));
         BatchProbe probe = new BatchProbe(mirror, source);
-        FetchPipeline fetchers = new FetchPipeline(mirror, source, budget, probe, retention);
-        Alignment alignment = new Alignment(mirror, source, probe, retention, events);
+        FetchPipeline fetchers = new FetchPipeline(mirror, source, budget, probe, retention, deletions);
+        Alignment alignment = new Alignment(mirror, source, probe, retention, deletions, events);
         this.cutLogs = new CutLogs(mirror, partitions);
         this.shared = new PartitionLifecycle.Shared(
                 source,

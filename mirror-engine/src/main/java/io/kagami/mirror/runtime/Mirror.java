@@ -4,6 +4,7 @@ import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.fetch.FlightBudget;
+import io.kagami.mirror.leader.DeletionReview;
 import io.kagami.mirror.leader.MirrorLeader;
 import io.kagami.mirror.leader.SourceRefresh;
 import io.kagami.mirror.loop.Stages;
@@ -67,7 +68,13 @@ final class Mirror implements MirrorPeers {
         this.ranges = new RangeReader(mirror, source);
         this.link = new CoordinatorLink(mirror, this);
         this.events = new LeaderEvents(mirror, link, this::onMirroring);
-        this.leader = new MirrorLeader(mirror, source, budget, new RetentionGuard(mirror, configs), events);
+        this.leader = new MirrorLeader(
+                mirror,
+                source,
+                budget,
+                new RetentionGuard(mirror, configs),
+                new DeletionReview(mirror, source, configs.sourceConfigs(), configs::holdStart),
+                events);
         this.pushes = new PushLeader(mirror, source, budget, ranges);
         this.calls = new LoopCalls(mirror.executor());
         this.views = Map.of(

@@ -219,7 +219,7 @@ public final class ConfigSync {
     }
 
     /** The topic keeps what the source deletes until an operator accepts, even if the source reverts its change. */
-    void holdStart(String topic) {
+    public void holdStart(String topic) {
         if (!isStartHeld(topic)) {
             heldStarts.add(topic);
             timer.now(() -> {});

@@ -86,6 +86,11 @@ class CopyBackTest {
                     world.source.produce(world.log(0));
                 }
                 world.log(0).hidden = 0;
+                world.source
+                        .groups
+                        .committed
+                        .keySet()
+                        .forEach(group -> world.source.groups.commit(group, TOPIC, 0, world.log(0).end, -1));
                 world.log(0).trim(world.log(0).end);
             };
             world.simulated.onImage(image -> {
@@ -110,6 +115,24 @@ class CopyBackTest {
                             .toList())
                     .isEqualTo(beyond ? List.of(end.get()) : List.of());
             outage.awaitNoFiles();
+        });
+    }
+
+    @Test
+    void aDeletionThatPassesAGroupLeavesTheRecordsForAFailover() {
+        simulate(world -> {
+            EarlyOutage outage = handedOver(world);
+            world.source.groups.commit("late", TOPIC, 0, 1, -1);
+            world.log(0).hidden = 0;
+            world.log(0).trim(world.log(0).end);
+            outage.end();
+
+            assertThat(world.poll(() -> world.operator.status(TOPIC, 0).error() != null))
+                    .isTrue();
+            assertThat(world.operator.status(TOPIC, 0).error().code()).isEqualTo(StatusCode.RETENTION_GAP_KEPT.name());
+            ok(world.operator.stop(TOPIC, Permit.FORCE));
+            assertThat(world.mirror.log(TOPIC, 0).start()).isZero();
+            assertThat(world.mirror.log(TOPIC, 0).end()).isEqualTo(world.log(0).end + 1);
         });
     }
 

@@ -55,6 +55,8 @@ public record LedgerEntry(
         REPAIRED,
         /** Stored batches were damaged, and no intact copy was found. The mark counts the earlier losses of the same offsets. */
         DAMAGED,
+        /** The source deleted records that a group had not read. The mark is the end offset, or its complement if the salvage failed. */
+        UNREAD_DELETED,
         /** Records that only the target of a push had, saved before its topic was recreated. */
         TARGET_SALVAGED
     }

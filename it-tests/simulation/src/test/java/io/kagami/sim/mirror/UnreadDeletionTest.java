@@ -1,0 +1,258 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.sim.world.NodeFiles;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The source deletes records of a partition that has ten. The syncs have their default interval, so the synced offsets are stale. */
+class UnreadDeletionTest extends PartitionScenarios {
+    private static final long HOUR_MS = 3_600_000;
+    private static final long SETTLE_MS = 8_000;
+    private static final String GROUP = "billing";
+
+    private String topic = "t0";
+
+    UnreadDeletionTest() {
+        settings.put("mirror.metadata.refresh.interval.ms", "");
+    }
+
+    private void createTopic() {
+        world.source.holes = 0;
+        world.configs.put("topics.include", topic);
+        world.configs.remove("groups.sync.interval.ms");
+        source = world.source.create(topic, 1).partitions.get(0);
+    }
+
+    private void begin() {
+        createTopic();
+        fillAndMirror();
+    }
+
+    private void fillAndMirror() {
+        while (source.end < 10) {
+            source.appendBatch(1, 1000);
+        }
+        world.startMirror();
+        world.awaitEqual();
+        world.run(SETTLE_MS);
+    }
+
+    private void commit(String group, long offset) {
+        world.source.groups.commit(group, topic, 0, offset, -1);
+    }
+
+    private void deleteBelow(long offset) {
+        source.trim(offset);
+        awaitStart(offset);
+    }
+
+    private void awaitStart(long offset) {
+        world.await("the log start", () -> world.log(topic, 0).start() == offset);
+    }
+
+    private Path file(LedgerEntry entry) {
+        return world.world
+                .node(entry.salvaged().broker())
+                .machine()
+                .files()
+                .getPath(entry.salvaged().path());
+    }
+
+    private List<Long> salvagedOffsets() {
+        return world.ledger().stream()
+                .filter(entry -> entry.salvaged() != null)
+                .flatMap(entry -> NodeFiles.batches(file(entry)).stream())
+                .map(located -> located.batch().baseOffset())
+                .toList();
+    }
+
+    private void assertSalvagedBelow(long offset) {
+        assertThat(world.ledger())
+                .extracting(LedgerEntry::kind, LedgerEntry::firstOffset, LedgerEntry::lastOffset)
+                .containsExactly(tuple(LedgerEntry.Kind.UNREAD_DELETED, 0L, offset - 1));
+        assertThat(salvagedOffsets())
+                .isEqualTo(LongStream.range(0, offset).boxed().toList());
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 10", "1, 7", "3, 10"})
+    void aDeletionThatPassesAGroupIsSalvagedEvenBeforeItsFirstSync(int nodes, long offset) {
+        simulate(1, nodes, () -> {
+            begin();
+            commit(GROUP, 6);
+            deleteBelow(offset);
+            assertSalvagedBelow(offset);
+
+            produce(3);
+            world.awaitEqual();
+        });
+    }
+
+    @Test
+    void aSecondDeletionAboveTheSameGroupIsSalvagedToo() {
+        simulate(() -> {
+            begin();
+            commit(GROUP, 2);
+            deleteBelow(4);
+            deleteBelow(6);
+            assertThat(salvagedOffsets()).containsExactly(0L, 1L, 2L, 3L, 4L, 5L);
+        });
+    }
+
+    @Test
+    void aPurgeUpToTheCurrentOffsetsOfTheSelectedGroupsIsSilent() {
+        simulate(() -> {
+            world.configs.put("groups.exclude", "debug");
+            commit(GROUP, 2);
+            commit("debug", 1);
+            begin();
+            commit(GROUP, 8);
+            deleteBelow(8);
+            assertThat(world.committed(GROUP, topic, 0)).isEqualTo(2);
+            assertThat(world.ledger()).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void onlyItsApplicationCountsForARepartitionTopic(boolean committed) {
+        topic = GROUP + "-by-key-repartition";
+        simulate(() -> {
+            commit(GROUP, 2);
+            commit("debug", 1);
+            begin();
+            source.trim(8);
+            world.run(1_500);
+            commit(GROUP, committed ? 8 : 3);
+            awaitStart(8);
+            assertThat(salvagedOffsets()).hasSize(committed ? 0 : 8);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "retention.ms, 3600000, 4, 0",
+        "retention.ms, 3600000, 5, 5",
+        "retention.bytes, 5000, 5, 0",
+        "retention.bytes, 5000, 6, 6"
+    })
+    void retentionIsSilentAlthoughItPassesAGroup(String key, String value, long offset, int salvaged) {
+        simulate(() -> {
+            createTopic();
+            world.source.configs.put(topic, Map.of(key, value));
+            while (source.end < 4) {
+                source.appendAt(world.source.env.wallMs() - 2 * HOUR_MS);
+            }
+            commit(GROUP, 1);
+            fillAndMirror();
+            deleteBelow(offset);
+            assertThat(salvagedOffsets()).hasSize(salvaged);
+        });
+    }
+
+    @Test
+    void aMarkerIsNoUnreadRecord() {
+        simulate(() -> {
+            begin();
+            source.appendTransactional(7);
+            source.endTransaction(7, true);
+            world.awaitEqual();
+            commit(GROUP, 11);
+            deleteBelow(12);
+            assertThat(world.ledger()).isEmpty();
+        });
+    }
+
+    @Test
+    void theFileHasTheLaterMarkerOfItsTransactionAlthoughTheGroupResetsMeanwhile() {
+        simulate(() -> {
+            begin();
+            deleteBelow(9);
+            source.appendTransactional(7);
+            source.appendTransactional(7);
+            world.awaitEqual();
+            commit(GROUP, 10);
+            source.trim(11);
+            world.run(SETTLE_MS);
+            commit(GROUP, 11);
+            source.endTransaction(7, true);
+            awaitStart(11);
+            assertThat(salvagedOffsets()).containsExactly(9L, 10L, 12L);
+        });
+    }
+
+    @Test
+    void aDeniedGroupCountsWithItsSyncedOffset() {
+        simulate(() -> {
+            commit(GROUP, 6);
+            begin();
+            world.source.groups.denied.add(GROUP);
+            deleteBelow(10);
+            assertSalvagedBelow(10);
+        });
+    }
+
+    @Test
+    void aCrashAtAnyTimeLeavesTheFileAndOneEntry() {
+        simulate(6, 1, () -> {
+            commit(GROUP, 6);
+            begin();
+            source.trim(10);
+            world.run(world.random.nextInt(900));
+            world.crash(false);
+            world.run(SETTLE_MS);
+            awaitStart(10);
+            assertSalvagedBelow(10);
+        });
+    }
+
+    @Test
+    void recordsThatCannotBeSalvagedAreHeldUntilTheirDeletionIsAccepted() {
+        simulate(() -> {
+            begin();
+            commit(GROUP, 0);
+            deleteBelow(1);
+            replaceWithFile(file(world.ledger().get(0)).getParent());
+            source.trim(10);
+            world.run(SETTLE_MS);
+            commit(GROUP, 10);
+            world.crash(false);
+            produce(3);
+            world.run(4 * SETTLE_MS);
+
+            assertThat(copy().start()).isEqualTo(1);
+            assertThat(copy().end()).isEqualTo(source.end);
+            assertThat(world.ledger())
+                    .last()
+                    .extracting(LedgerEntry::kind, LedgerEntry::lastOffset, LedgerEntry::salvaged)
+                    .containsExactly(LedgerEntry.Kind.UNREAD_DELETED, 9L, null);
+
+            ok(world.operator.recover(topic, Permit.ACCEPT_CONFIG));
+            awaitStart(10);
+        });
+    }
+
+    private static void replaceWithFile(Path directory) {
+        try {
+            Files.move(directory, directory.resolveSibling("moved"));
+            Files.write(directory, new byte[1]);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

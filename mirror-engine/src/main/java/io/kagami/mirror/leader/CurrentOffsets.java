@@ -1,0 +1,149 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceGroups;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+
+/**
+ * Reads where the mirror's groups are now, because their synced offsets can be a minute old. A group has the source's offset, unless it has none
+ * there or consumes on the destination. Concurrent requests share one read. Used on the mirror's loop only.
+ */
+final class CurrentOffsets {
+    private static final long PAUSE_MS = 500;
+
+    /**
+     * @param current the groups for which the source has responded; the others have their synced offsets
+     * @param complete false if a later read may find more
+     */
+    record Groups(Map<String, Long> offsets, Set<String> current, boolean complete) {}
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private Read next;
+    private boolean busy;
+
+    CurrentOffsets(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
+        this.source = source;
+    }
+
+    /** @param listed whether to list the source's groups, which also finds those that were never synced */
+    CompletableFuture<Groups> of(At partition, boolean listed) {
+        if (next == null) {
+            next = new Read();
+        }
+        Read read = next;
+        read.offsets.putIfAbsent(partition, new TreeMap<>());
+        read.listed |= listed;
+        if (!busy) {
+            busy = true;
+            mirror.executor().post(this::startNext);
+        }
+        return read.done.thenApply(complete -> new Groups(read.offsets.get(partition), read.current, complete));
+    }
+
+    private void startNext() {
+        Read read = next;
+        next = null;
+        busy = read != null;
+        if (read != null) {
+            read.start();
+        }
+    }
+
+    private final class Read implements SourceGroups.Reader {
+        private final TopicSelector selected = mirror.config().syncs().groups();
+        private final Map<At, Map<String, Long>> offsets = new HashMap<>();
+        private final CompletableFuture<Boolean> done = new CompletableFuture<>();
+        private final Set<String> current = new HashSet<>();
+        private Map<String, Standing> onDestination = Map.of();
+        private boolean listed;
+        private boolean complete = true;
+
+        void start() {
+            Set<String> topics = offsets.keySet().stream().map(At::topic).collect(Collectors.toSet());
+            mirror.onLoop(mirror.groups().standings(topics), this::readSource, failure -> {
+                complete = false;
+                listed = true;
+                readSource(Map.of());
+            });
+        }
+
+        private void readSource(Map<String, Standing> standings) {
+            onDestination = standings;
+            Set<String> known = new HashSet<>();
+            standings.forEach((group, standing) -> {
+                if (selected.matches(group)) {
+                    known.add(group);
+                    standing.offsets().forEach((partition, committed) -> put(group, partition, committed.offset()));
+                }
+            });
+            SourceGroups groups = new SourceGroups(
+                    source,
+                    mirror.executor(),
+                    new SourceGroups.Query(selected, known, List.of(), offsets.keySet(), false),
+                    this);
+            if (listed) {
+                groups.read();
+            } else {
+                groups.readKnown();
+            }
+        }
+
+        private void put(String group, At partition, long offset) {
+            if (offset >= 0 && offsets.containsKey(partition)) {
+                offsets.get(partition).put(group, offset);
+            }
+        }
+
+        @Override
+        public void onGroups(Map<String, SourceGroups.Offsets> groups, long requestedAtMs, Runnable proceed) {
+            groups.forEach((group, onSource) -> {
+                if (onSource.errors().isEmpty()) {
+                    current.add(group);
+                } else {
+                    complete = false;
+                }
+                Standing standing = onDestination.getOrDefault(group, Standing.NONE);
+                onSource.committed().forEach((partition, committed) -> {
+                    if (!standing.subscribed().contains(partition.topic()) || standing.offset(partition) < 0) {
+                        put(group, partition, committed.offset());
+                    }
+                });
+            });
+            proceed.run();
+        }
+
+        @Override
+        public boolean admits(String group) {
+            return true;
+        }
+
+        @Override
+        public void onDenied(String group) {
+            // Its synced offset applies, and the group sync reports the missing ACL.
+        }
+
+        @Override
+        public void onProblem(String text) {
+            complete = false;
+        }
+
+        @Override
+        public void onEnd(Map<String, SourceGroups.Unsupported> unsupported, boolean allRead) {
+            mirror.executor().after(PAUSE_MS, CurrentOffsets.this::startNext);
+            done.complete(complete);
+        }
+    }
+}

@@ -1,0 +1,68 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.log.LogSlice;
+import io.kagami.log.LogView;
+import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.core.config.SourceRetention;
+import io.kagami.mirror.status.DeletionCheck.Deletion;
+import java.nio.ByteBuffer;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/** Finds whether a deletion includes a record, from some offset on, that the source's retention would have kept. Called on the mirror's loop. */
+record UnexpiredRecords(LeaderContext mirror, Deletion deletion, SourceRetention retention) {
+    private static final int SLICE_BYTES = 16 << 10;
+
+    CompletableFuture<Boolean> inLog(LogView view, long fromOffset) {
+        long keptFromMs = retention.keptFromMs(mirror.executor().nowMs());
+        return CompletableFuture.supplyAsync(
+                () -> !retention.couldLeave(remainingBytes(view)) && hasRecord(view, fromOffset, keptFromMs),
+                mirror.pushes().readers());
+    }
+
+    /** The size of the source's log. The records that are not mirrored yet are assumed to have the average size. */
+    private long remainingBytes(LogView view) {
+        double lag = (double) Math.max(0, deletion.sourceEnd() - view.endOffset());
+        long mirrored = Math.max(1, view.endOffset() - view.startOffset());
+        return view.sizeFrom(deletion.endOffset()) + Math.round(lag * view.sizeFrom(view.startOffset()) / mirrored);
+    }
+
+    private boolean hasRecord(LogView view, long fromOffset, long keptFromMs) {
+        long first = Math.max(fromOffset, view.startOffset());
+        if (keptFromMs >= 0) {
+            try (LogSlice kept = view.batchAtOrAfter(keptFromMs).orElse(null)) {
+                first = kept == null ? deletion.endOffset() : Math.max(first, kept.firstBatchOffset());
+            }
+        }
+        AtomicBoolean found = new AtomicBoolean();
+        new LogHeaders(SLICE_BYTES).read(view, first, deletion.endOffset(), Long.MAX_VALUE, (header, at, control) -> {
+            found.set(!BatchHeader.control(header, at) && BatchHeader.recordCount(header, at) > 0);
+            return !found.get();
+        });
+        return found.get();
+    }
+
+    /**
+     * The retained segments of a handover have no indexes, so the last deleted batch decides. Their sizes differ from the source's, so a limit on
+     * the size explains a deletion that leaves some of them.
+     */
+    CompletableFuture<Boolean> inRetained(long fromOffset) {
+        long keptFromMs = retention.keptFromMs(mirror.executor().nowMs());
+        long lastOffset = deletion.endOffset() - 1;
+        CopyBack copy = mirror.pushes().retained().pending(deletion.id()).orElse(null);
+        if (copy == null || (retention.bytes() >= 0 && deletion.endOffset() < copy.endOffset())) {
+            return CompletableFuture.completedFuture(false);
+        }
+        CompletableFuture<ByteBuffer> read =
+                CompletableFuture.failedFuture(new IllegalStateException("no node retains the handed-over records"));
+        for (int holder : copy.holders()) {
+            read = read.exceptionallyCompose(
+                    unavailable -> mirror.pushes().retained().read(holder, deletion.id(), copy.pushId(), lastOffset));
+        }
+        return read.thenApply(batches -> !batches.hasRemaining()
+                || (BatchHeader.maxTimestamp(batches, batches.position()) >= keptFromMs
+                        && (fromOffset < lastOffset || !BatchHeader.control(batches, batches.position()))));
+    }
+}
