@@ -8,20 +8,34 @@ public enum Remedy {
     /** For a failure without a remedy of its own, which includes one without a known code. It removes no record. */
     RECOVER("Fix the cause, then run `kagami mirrors recover NAME --topics TOPICS`", "recover NAME --topics TOPICS"),
     FOLLOW_SOURCE(
-            "Run `kagami mirrors recover NAME --topics TOPICS --truncate-local` to truncate them, which saves them to salvage files with salvage=true, or fail over to keep them",
+            "Fail over to keep them",
+            new Destructive(
+                    "To follow the source, run `kagami mirrors recover NAME --topics TOPICS --truncate-local`",
+                    "leaves them only in salvage files, or nowhere with salvage=false"),
             "recover NAME --topics TOPICS --truncate-local"),
     REWIND_LOG(
             "Run `kagami mirrors recover NAME --topics TOPICS --truncate-local` to copy those offsets again",
             "recover NAME --topics TOPICS --truncate-local"),
-    TRUNCATE_LOCAL("Use --truncate-local to truncate them", "recover NAME --topics TOPICS --truncate-local"),
+    TRUNCATE_LOCAL(
+            "To keep them, push the stopped topic to the source instead",
+            new Destructive(
+                    "Use --truncate-local to truncate them",
+                    "leaves them only in salvage files, or nowhere with salvage=false"),
+            "recover NAME --topics TOPICS --truncate-local"),
     FROM_SCRATCH(
-            "Use --from-scratch to truncate them and mirror the partition again; in a failback, check cluster.id first",
+            "Check that the source is the right cluster; in a failback, check cluster.id first",
+            new Destructive(
+                    "Use --from-scratch to truncate them and mirror the partition again",
+                    "leaves them only in salvage files, or nowhere with salvage=false"),
             "recover NAME --topics TOPICS --from-scratch"),
     STOP_TOPIC(
-            "Run `kagami mirrors failover NAME --topics TOPICS` to make it a regular, writable topic",
+            "To bring it back, see docs/mirror/undo.md. Run `kagami mirrors failover NAME --topics TOPICS` to make it a regular, writable topic",
             "failover NAME --topics TOPICS"),
     REPLACE_TOPIC(
-            "The destination keeps its records; to mirror the new topic, stop and delete the destination topic, then start it again",
+            "The destination keeps its records; to bring them back, see docs/mirror/undo.md",
+            new Destructive(
+                    "To mirror the new topic instead, stop and delete the destination topic and start it again",
+                    "loses all old records and group offsets"),
             "failover NAME --topics TOPICS"),
     CORRECT_ADDRESS(
             "Correct DNS or bootstrap.servers and run `kagami mirrors recover NAME --topics all`, or create a new mirror for a new cluster",
@@ -39,13 +53,22 @@ public enum Remedy {
     CHECK_SOURCE_LOG(
             "See the source broker's log; the fetch is retried until it succeeds", "recover NAME --topics TOPICS"),
     QUARANTINE(
-            "Move the source's leader to a healthy replica, or set bad.batch.policy=quarantine to save the batch to a file and skip it",
+            "Move the source's leader to a healthy replica",
+            new Destructive(
+                    "Otherwise set bad.batch.policy=quarantine", "skips the batch and leaves it only in a file"),
             "recover NAME --topics TOPICS"),
     RAISE_FETCH_LIMIT("Raise mirror.fetch.hard.max.bytes and restart the broker", "recover NAME --topics TOPICS"),
-    ACCEPT_GAP("To continue at the source's log start offset, run `kagami configs alter --entity-type cluster-mirrors"
-            + " --entity-name {mirror} --add-config retention.gap.policy=continue` and then recover the topic"),
+    ACCEPT_GAP(
+            "To keep the destination's records, see docs/mirror/undo.md",
+            new Destructive(
+                    "To continue at the source's log start offset, run `kagami configs alter --entity-type cluster-mirrors"
+                            + " --entity-name {mirror} --add-config retention.gap.policy=continue` and then recover the topic",
+                    "deletes all records before the gap")),
     DELETE_KEPT_RECORDS(
-            "To delete them and continue at the source's log start offset, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`"),
+            "To bring them back to the source, see docs/mirror/undo.md",
+            new Destructive(
+                    "To continue at the source's log start offset instead, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`",
+                    "leaves them only in salvage files, or nowhere with salvage=false")),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
     FAIL_OVER_WITHOUT_CUT("A failover without --consistent remains possible"),
     ABANDON_CUT(
@@ -61,12 +84,16 @@ public enum Remedy {
     UPGRADE_TRANSACTIONS("Restart these producers, or use transaction version 2"),
     EXCLUDE_FROM_CUT("Leave them out with --exclude, and fail them over separately"),
     STOP_MEMBERS("Stop these applications first"),
-    REPLACE_MIRROR("Delete the mirror and create it with the address of the source"),
+    REPLACE_MIRROR("Create a mirror with the address of the source in place of this one"),
     DESCRIBE_FAILED("Run `kagami mirrors describe NAME --failed`; during a retry, use --json instead"),
     CHECK_DISK("Check whether its disk is full or hangs"),
     CHECK_ISR("Check the ISR and min.insync.replicas"),
     CHECK_READINESS("/health/ready names the nodes or disks that it waits for"),
-    RECOPY("Run `kagami mirrors recover NAME --topics TOPICS --recopy` to copy it again"),
+    RECOPY(
+            "Check that the source still has all records that you need",
+            new Destructive(
+                    "Then copy it again with `kagami mirrors recover NAME --topics TOPICS --recopy`",
+                    "removes the others")),
     EXCLUDE_TOPICS("To exclude such topics, set topics.exclude={patterns}"),
     ALLOW_DESCRIBE_CONFIGS("Add an ACL that allows the mirror's principal DESCRIBE_CONFIGS on the topic"),
     ALLOW_DESCRIBE_CLUSTER("Allow the mirror's principal DESCRIBE on the source cluster, or set acls.exclude=*"),
@@ -93,9 +120,15 @@ public enum Remedy {
     READ_LEDGER("Run `kagami ledger< --mirror {mirror}>`"),
     MOVE_PRODUCERS("Move the remaining producers to the destination, and copy their records from the source"),
     RESTORE_OR_EXCLUDE(
-            "After a drill, run `kagami mirrors restore NAME --topics TOPICS`; if the topics were migrated, move their remaining producers and add them to topics.exclude"),
+            "If the topics were migrated, move their remaining producers and add them to topics.exclude",
+            new Destructive(
+                    "After a drill, run `kagami mirrors restore NAME --topics TOPICS`",
+                    "truncates what was written since the failover")),
     CHOOSE_WRITER(
-            "Restore it on the source after a drill, or start it by name on the destination if its applications have moved"),
+            "Find out which cluster its applications use",
+            new Destructive(
+                    "Then restore it on the source after a drill, or start it by name on the destination if they have moved",
+                    "truncates that cluster's own records")),
     CHECK_UPSTREAM("Run `kagami mirrors check ...` on each upstream mirror, and drain a chain from its origin onwards"),
     FINISH_GROUP_UPGRADE(
             "Finish any upgrade, resume paused topics and wait for a sync before these applications move. After a failover, set the offsets of a share group before it starts"),
@@ -106,7 +139,8 @@ public enum Remedy {
     SET_GROUP_CONFIGS(
             "Set them on the target before these applications start there, or allow the mirror's principal DESCRIBE_CONFIGS and ALTER_CONFIGS on the groups"),
     FREE_GROUP_IDS(
-            "Delete those groups on the target or enable share groups there, or add the groups to groups.exclude"),
+            "Enable share groups on the target, or add the groups to groups.exclude",
+            new Destructive("Otherwise delete those groups on the target", "loses their offsets")),
     RAISE_REPLICATION("Raise {config} on every node"),
     RESTORE_REPLICAS("{steps}"),
     FREE_DISKS("Free the full disks"),
@@ -118,17 +152,40 @@ public enum Remedy {
             "Stop the producers that connect to the source or fix the cause, then drain again, if necessary with a longer --timeout"),
     RESUME_OR_STOP("Resume it first, or run `kagami mirrors failover NAME --topics TOPICS`, which does not wait"),
     RECOVER_OR_STOP("Recover it first, or run `kagami mirrors failover NAME --topics TOPICS`, which does not wait"),
-    RECOPY_TOPIC("To copy it again, run `kagami mirrors recover {mirror} --topics {topic} --recopy`"),
+    RECOPY_TOPIC(
+            "Mirroring continues",
+            new Destructive(
+                    "To copy it again, run `kagami mirrors recover {mirror} --topics {topic} --recopy`",
+                    "removes any record that the source no longer has")),
     RECOPY_OR_ACKNOWLEDGE(
-            "Review `kagami ledger --mirror {mirror} --topics {topic}`, then accept the entries with --acknowledge, or run `kagami mirrors recover {mirror} --topics {topic} --recopy`"),
+            "Review `kagami ledger --mirror {mirror} --topics {topic}`, then accept the entries with --acknowledge",
+            new Destructive(
+                    "Or run `kagami mirrors recover {mirror} --topics {topic} --recopy`",
+                    "removes any record that the source no longer has")),
     RESTORE_INSTEAD(
-            "To reset them, run `kagami mirrors restore NAME --topics TOPICS` instead of a start, while the topic is stopped"),
+            "Keep them if they are intended",
+            new Destructive(
+                    "To reset them, run `kagami mirrors restore NAME --topics TOPICS` instead of a start, while the topic is stopped",
+                    "also truncates what was written since the failover")),
+    NAME_TO_RESTORE(
+            "If their applications have moved here, keep them or push them",
+            new Destructive("Otherwise restore them by name", "truncates all that was written since the failover")),
+    NAME_TO_RECOVER(
+            "To bring them back to the source, see docs/mirror/undo.md",
+            new Destructive("Otherwise repeat the command with the topic's name", "can remove their only copy")),
     STOP_CONSUMERS("Stop them and wait for their session timeout, add them to groups.exclude, or use --force"),
     AWAIT_RESTORE(
             "It continues while the topic is mirrored: repeat the restore to wait for it, or fail over with --force"),
-    DELETE_TOPIC("To mirror the source topic, delete the destination topic first (kafka-topics --delete)"),
+    DELETE_TOPIC(
+            "If the source topic was recreated by mistake, see docs/mirror/undo.md",
+            new Destructive(
+                    "To mirror the source topic instead, delete the destination topic first (kafka-topics --delete)",
+                    "loses all its records and group offsets")),
     RESTORE_PUSH_LEADER(
-            "If the leader has changed, move the leadership back and recover the topic. Otherwise push it with --recreate"),
+            "If the leader has changed, move the leadership back and recover the topic",
+            new Destructive(
+                    "Otherwise push it with --recreate",
+                    "deletes the target's topic and leaves its own records only in salvage files")),
     GRANT_WRITE("Add that ACL on the source"),
     REPAIR_OR_STOP("Fix the cause, or run `kagami mirrors failover NAME --topics TOPICS` if the source is lost"),
     AWAIT_VOTER(
@@ -141,11 +198,14 @@ public enum Remedy {
             "Check the disk, its mount and the kernel log; the node resumes when the call returns. Otherwise kill the node, and repair or replace the disk"),
     CHECK_NODE("Check again when the node responds and runs the same release"),
     FREE_COORDINATOR(
-            "Raise the heap or coordinator.state.max.bytes, or delete unused groups and add them to groups.exclude"),
+            "Raise the heap or coordinator.state.max.bytes",
+            new Destructive("Otherwise delete unused groups and add them to groups.exclude", "loses their offsets")),
     RAISE_HEAP("Raise -Xmx in KAGAMI_HEAP_OPTS, or reassign replicas to other brokers"),
     FIT_HEAP("Raise -Xmx in KAGAMI_HEAP_OPTS, or lower coordinator.state.max.bytes or log.cleaner.dedupe.buffer.size"),
     FEWER_PRODUCERS("Reuse producers, lower producer.id.expiration.ms, or raise the heap"),
-    FEWER_IDS("Delete unused groups and add them to groups.exclude, or lower transactional.id.expiration.ms"),
+    FEWER_IDS(
+            "Reuse group and transactional IDs, or lower transactional.id.expiration.ms",
+            new Destructive("Otherwise delete unused groups and add them to groups.exclude", "loses their offsets")),
     RAISE_FILES("Raise ulimit -n"),
     RAISE_CONNECTIONS("Raise max.connections"),
     FORWARD_LATER_TOPICS("Run `kagami mirrors forward ...` for those that moved applications write to"),
@@ -159,12 +219,19 @@ public enum Remedy {
             "Move its producers back to the source, then run `kagami mirrors forward NAME --topics TOPICS --off`",
             "forward NAME --topics TOPICS --off"),
     RECREATE_TARGET(
-            "Stop the writers on the target, then run `kagami mirrors push NAME --topics TOPICS --recreate`, which salvages the target's own records and copies the topic again",
+            "Check that this cluster has the copy to keep, and stop the writers on the target",
+            new Destructive(
+                    "Then run `kagami mirrors push NAME --topics TOPICS --recreate`",
+                    "deletes the target's topic and leaves its own records only in salvage files"),
             "push NAME --topics TOPICS --recreate"),
     EXPORT("Copy the topic with `kagami storage export ...`, and push from there"),
     ALLOW_ON_TARGET("Add these ACLs on the target", "recover NAME --topics TOPICS"),
     STOP_WRITERS("Stop them, and let their transactions end"),
-    DELETE_OLDER("If they must not return, delete them on the target with kafka-delete-records.sh"),
+    DELETE_OLDER(
+            "They can stay there",
+            new Destructive(
+                    "If they must not return, delete them on the target with kafka-delete-records.sh",
+                    "removes their last copy")),
     PUSH_AGAIN(
             "Run `kagami mirrors recover NAME --topics TOPICS` to push those offsets again",
             "recover NAME --topics TOPICS"),
@@ -172,7 +239,10 @@ public enum Remedy {
     END_PUSH("Hand it over, or run `kagami mirrors push {mirror} --topics TOPICS --off` to end the push"),
     HAND_OVER_AGAIN("Fix the cause, then repeat the handover, if necessary with a longer --timeout"),
     TAKE_BACK(
-            "Run `kagami mirrors failover NAME --topics TOPICS --force`, which restores them here. Then push the topic again, or run `kagami mirrors restore NAME --topics TOPICS` to accept the loss",
+            "Run `kagami mirrors failover NAME --topics TOPICS --force`, which restores them here, and then push the topic again",
+            new Destructive(
+                    "To accept the loss after that failover, run `kagami mirrors restore NAME --topics TOPICS`",
+                    "leaves them only in salvage files, or nowhere with salvage=false"),
             "failover NAME --topics TOPICS --force"),
     CANCEL_HANDOVER(
             "Wait for it, or run `kagami mirrors pause NAME --topics TOPICS` to cancel it."
@@ -181,16 +251,38 @@ public enum Remedy {
             "Repeat the handover with the names of its topics to wait for it. If the target is lost, `kagami mirrors push NAME --topics TOPICS --off --force` makes the topic writable again"),
     ADD_DISK_SPACE("Add disk space, mirror fewer topics, or set a later start position");
 
+    /**
+     * A step that removes records or group offsets. It is always printed after the harmless advice, and with its loss.
+     *
+     * @param loss continues the step's sentence after "which"
+     */
+    private record Destructive(String step, String loss) {}
+
+    private final String harmless;
     private final String template;
     private final String subcommand;
 
-    Remedy(String template) {
-        this(template, null);
+    Remedy(String harmless) {
+        this(harmless, null, null);
     }
 
-    Remedy(String template, String subcommand) {
-        this.template = template;
+    Remedy(String harmless, String subcommand) {
+        this(harmless, null, subcommand);
+    }
+
+    Remedy(String harmless, Destructive last) {
+        this(harmless, last, null);
+    }
+
+    Remedy(String harmless, Destructive last, String subcommand) {
+        this.harmless = harmless;
+        this.template = last == null ? harmless : harmless + ". " + last.step() + ", which " + last.loss();
         this.subcommand = subcommand;
+    }
+
+    /** The beginning of the template, up to its destructive step. */
+    String harmless() {
+        return harmless;
     }
 
     String template() {

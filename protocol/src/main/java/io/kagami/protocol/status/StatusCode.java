@@ -229,7 +229,8 @@ public enum StatusCode {
             "{config} is {source} on the source and {destination} on the destination (topic.properties.exclude)")),
     CONFIG_REFUSED(config("{config}={source} on the source is not synced: {reason}")),
     CONFIG_HELD(
-            config("held until `kagami mirrors recover {mirror} --topics {topic} --accept-config` is run: {change}")),
+            config(
+                    "held until it is undone (docs/mirror/undo.md), or `kagami mirrors recover {mirror} --topics {topic} --accept-config` deletes the held records: {change}")),
     CONFIG_NOT_APPLIED(config("held and not applied: {change}")),
     CONFIGS_DENIED(
             config("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)"),
@@ -327,7 +328,7 @@ public enum StatusCode {
             "READ ACLs were not checked: the source did not report the principal's operations, which needs Kafka 2.3"),
     CONFIGS_WOULD_NOT_SYNC("its configs would not be synced", Remedy.ALLOW_DESCRIBE_CONFIGS),
     CONFIGS_NOT_RETURNED("the source did not return its configs"),
-    CONFIG_WOULD_BE_HELD("would be held until a recover with --accept-config: {change}"),
+    CONFIG_WOULD_BE_HELD("would be held until a recover with --accept-config, because it deletes records: {change}"),
     ACLS_WOULD_NOT_SYNC(
             "ACLs would not be synced, and only super users could use the topics", Remedy.ALLOW_DESCRIBE_CLUSTER),
     ACLS_NOT_LISTED("the source's ACLs cannot be listed: {reason}"),
@@ -484,7 +485,7 @@ public enum StatusCode {
     EXCLUDED_BY_RULE("the topic matches \"{rule}\" in topics.exclude"),
     ALREADY_MIRRORED("the topic is already mirrored", Remedy.RECOPY_TOPIC),
     TOPIC_ID_DIFFERS(
-            "a destination topic with this name exists with ID {id}, but the source topic has ID {sourceId}",
+            "a destination topic with this name exists with ID {id}, but the source topic has ID {sourceId}<, and {reason}>",
             Remedy.DELETE_TOPIC),
     MIRRORING_FAILED("mirroring failed: partition {partitions}"),
     START_OF_FAILED("the topic is already mirrored and has failed: partition {partitions}", Remedy.RECOVER),
@@ -499,6 +500,12 @@ public enum StatusCode {
     NOTHING_TO_RESTORE("the topic is already mirrored"),
     RESTORE_OF_ACTIVE("these groups still consume the topic on the destination: {groups}", Remedy.STOP_CONSUMERS),
     RESTORE_OF_DRAINED("the topic was drained, so its applications may have moved here for good"),
+    RESTORE_LEAVES_OUT(
+            "not restored, because they failed over more than a day ago and have taken writes: {topics}",
+            Remedy.NAME_TO_RESTORE),
+    RECOVER_LEAVES_OUT(
+            "a pattern does not truncate this topic, because it holds records that the source may have removed",
+            Remedy.NAME_TO_RECOVER),
     RESTORE_CREATES("the topic is missing on the destination, and is copied in the background"),
     RESTORE_TRUNCATES("{offsets} offsets that the source does not have are {action}: {ranges}"),
     RESTORE_RECOPIES("partition {partitions} is copied again, because {reason}"),
@@ -605,15 +612,15 @@ public enum StatusCode {
             "this cluster may have removed tombstones that the target lacks, so deleted keys could return in partition {partitions}",
             Remedy.RECREATE_TARGET),
     PUSH_HISTORY_MISSING(
-            "the target has deleted records that this cluster retains, in partition {partitions}; if they are obsolete, delete them here too",
+            "the target has deleted records that this cluster retains, in partition {partitions}",
             Remedy.RECREATE_TARGET),
     PUSH_TOPIC_TAKEN(
-            "another client has created the target's topic before the push could; stop the clients that use it, delete it,"
-                    + " and create it with {replicas} replicas and the configs ({configs}) before you repeat the push"),
+            "another client has created the target's topic before the push could; stop the clients that use it, and save any records that it has;"
+                    + " then delete it, which loses them, and create it with {replicas} replicas and the configs ({configs}) before you repeat the push"),
     PUSH_PLAN_OUTDATED(
             "somebody else has changed the configs of the target's topic since the plan, so it was not deleted; repeat the command"),
     PUSH_TOO_MANY_OFFSETS(
-            "the target's {offsets} group offsets for the topic are too many to save; delete those of unused groups"),
+            "the target's {offsets} group offsets for the topic are too many to save; note those of unused groups, and then delete them"),
     PUSH_CONFIGS_CONFLICT(
             "somebody else has set {configs} on the target, which would alter pushed records; undo that, or end the push with --off and start it again"),
     PUSH_EXCEEDS_RETENTION(

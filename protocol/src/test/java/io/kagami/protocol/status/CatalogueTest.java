@@ -19,6 +19,9 @@ class CatalogueTest {
     private static final Pattern CALL = Pattern.compile("StatusCode\\s*\\.([A-Z_]+)\\s*\\.of\\(");
     private static final Pattern HEADING_OR_CODE = Pattern.compile("(?m)^    (?:// (.+)|([A-Z][A-Z_0-9]+)\\()");
     private static final Pattern COMMENTED_KIND = Pattern.compile("/\\*\\* (.+) \\*/\\s+([A-Z_]+)[,;]");
+    private static final Pattern REMOVAL = Pattern.compile(
+            "(?i)--(truncate-local|from-scratch|recopy|recreate|accept-config)|mirrors restore|policy=(continue|quarantine)"
+                    + "|(^|[.,;] |or |then |and |otherwise )(delete|truncate|restore|discard) ");
     private static final Pattern STRING = Pattern.compile("\"(?:[^\"\\\\\\n]|\\\\.)*+\"");
 
     /** The compiler cannot count the values, and many causes are too rare for a test of their own. */
@@ -125,5 +128,43 @@ class CatalogueTest {
                         StatusCode.NO_ALIGNMENT_POSITION,
                         StatusCode.START_WOULD_TRUNCATE,
                         StatusCode.START_UNALIGNED);
+    }
+
+    /** The two exceptions remove no record: one moves an empty log, and the other deletes an ACL. */
+    @Test
+    void noRemedyAdvisesARemovalBeforeItsDestructiveStep() {
+        assertThat(Remedy.values())
+                .allSatisfy(remedy -> assertThat(remedy.harmless()).isNotBlank())
+                .filteredOn(remedy -> REMOVAL.matcher(remedy.harmless()).find())
+                .containsExactlyInAnyOrder(Remedy.REWIND_LOG, Remedy.UNLOCK_TOPICS);
+    }
+
+    /** Each of these names the loss itself. New advice of this kind belongs in a remedy. */
+    @Test
+    void noFurtherCauseAdvisesARemoval() {
+        assertThat(StatusCode.values())
+                .filteredOn(code -> REMOVAL.matcher(code.template()).find())
+                .isSubsetOf(
+                        StatusCode.CONFIG_HELD,
+                        StatusCode.CONFIG_WOULD_BE_HELD,
+                        StatusCode.PUSH_TOPIC_TAKEN,
+                        StatusCode.PUSH_TOO_MANY_OFFSETS,
+                        StatusCode.PUSH_EXCEEDS_RETENTION,
+                        StatusCode.HANDOVER_OFFSETS_CHANGED,
+                        StatusCode.HANDOVER_SHORTENS_RETENTION);
+    }
+
+    @Test
+    void aMistakeOnTheSourceNamesTheGuideBeforeAnyCommandOrRemoval() {
+        assertThat(List.of(
+                        StatusCode.TOPIC_DELETED,
+                        StatusCode.TOPIC_RECREATED,
+                        StatusCode.SOURCE_OFFSET_DECREASED,
+                        StatusCode.TOPIC_ID_DIFFERS,
+                        StatusCode.CONFIG_HELD,
+                        StatusCode.RETENTION_GAP_HALTED,
+                        StatusCode.RETENTION_GAP_KEPT))
+                .allSatisfy(code -> assertThat(REMOVAL.split(row(code), 2)[0].split("`kagami", 2)[0])
+                        .contains("docs/mirror/undo.md"));
     }
 }

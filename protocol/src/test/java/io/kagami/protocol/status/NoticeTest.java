@@ -82,7 +82,7 @@ class NoticeTest {
         assertThat(Template.fill("{topic}: run `x --topics {topic}`", Map.of("topic", "all"), CommandContext.NONE))
                 .isEqualTo("all: run `x --topics '(all)'`");
         assertThat(StatusCode.ALREADY_MIRRORED.of("m", "-a.b").text())
-                .endsWith("`kagami mirrors recover m --topics '(-a\\.b)' --recopy`");
+                .contains("`kagami mirrors recover m --topics '(-a\\.b)' --recopy`");
     }
 
     @Test
