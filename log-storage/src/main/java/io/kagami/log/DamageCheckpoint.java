@@ -15,6 +15,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -146,16 +147,26 @@ final class DamageCheckpoint {
         }
     }
 
+    /** Deletes the original bytes within the offsets that no range needs. The caller must know that all placeholders there have their range. */
+    void deleteSpareBytes(long from, long to) throws IOException {
+        for (Path file : disk.list(directory)) {
+            OptionalLong offset = FileNames.baseOffset(file, FileNames.DAMAGED);
+            if (offset.isPresent()
+                    && from <= offset.getAsLong()
+                    && offset.getAsLong() < to
+                    && within(offset.getAsLong(), to).isEmpty()) {
+                disk.delete(file);
+            }
+        }
+    }
+
     private void store(List<DamagedRange> next) throws IOException {
         Path file = directory.resolve(FileNames.DAMAGE);
         // A crash must not leave an older copy beside the new file.
         disk.delete(Checkpoint.copyOf(file));
         if (next.isEmpty()) {
-            for (Path other : disk.list(directory)) {
-                if (FileNames.baseOffset(other, FileNames.DAMAGED).isPresent()) {
-                    disk.delete(other);
-                }
-            }
+            ranges = List.of();
+            deleteSpareBytes(0, Long.MAX_VALUE);
             disk.delete(file);
             disk.forceDirectory(directory);
         } else {

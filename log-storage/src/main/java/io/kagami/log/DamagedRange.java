@@ -39,4 +39,13 @@ public record DamagedRange(long startOffset, long endOffset, long affectedOffset
     boolean overlaps(long from, long to) {
         return from < to && startOffset < to && from < endOffset;
     }
+
+    /** The smallest range that covers both, in the earlier of their states. */
+    DamagedRange joinedWith(DamagedRange other) {
+        return new DamagedRange(
+                Math.min(startOffset, other.startOffset),
+                Math.max(endOffset, other.endOffset),
+                Math.min(affectedOffset, other.affectedOffset),
+                state.compareTo(other.state) <= 0 ? state : other.state);
+    }
 }

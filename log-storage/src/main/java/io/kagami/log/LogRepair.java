@@ -4,14 +4,19 @@ import static io.kagami.log.LogCleaning.onWriter;
 
 import io.kagami.log.DamagedRange.State;
 import io.kagami.log.clean.Pace;
+import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.repair.Donor;
+import io.kagami.log.repair.IntactBatches;
 import io.kagami.log.repair.LostOutcomes;
 import io.kagami.log.repair.Patch;
 import io.kagami.log.repair.Refill;
+import io.kagami.log.repair.SegmentCopy;
 import io.kagami.log.repair.SegmentReader;
 import io.kagami.log.repair.Staging;
+import io.kagami.log.repair.Survey;
 import io.kagami.log.repair.Survey.Kind;
 import io.kagami.log.repair.Survey.Part;
 import io.kagami.log.segment.FileNames;
@@ -21,11 +26,13 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -36,6 +43,9 @@ import org.slf4j.LoggerFactory;
  * <p>Replicas compact at their own times. A patch could therefore bring back a record whose tombstone this log has removed, or lack a tombstone
  * whose record this log still has. A patch that does not reproduce the segment's checksum is therefore the last resort, after a copy of
  * everything that either removal affects.
+ *
+ * <p>A copy also drops the intact records that the donor's compaction has removed, so it needs a donor whose compaction this log
+ * {@linkplain Donor#mayAdoptCompaction may adopt}. Any other donor only patches the damaged batches, and what it lacks of them is reported as lost.
  */
 final class LogRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
@@ -93,14 +103,14 @@ final class LogRepair {
         boolean stale =
                 holes.isEmpty() && (corrected || exam.knownRanges().stream().anyMatch(DamagedRange::isPending));
         if (exam.isIntact() && !fillable && !stale) {
-            commit.keep(exam, settle(exam, holes, mustWait(probe)));
+            commit.keep(exam, unchanged(exam, mustWait(probe)));
             return;
         }
         if (commit.prepare(exam)) {
             exam = examine(offset);
         }
         if (exam.batchesIntact() && !fillable) {
-            commit.rebuild(exam, settle(exam, holes, mustWait(probe)), stale);
+            commit.rebuild(exam, unchanged(exam, mustWait(probe)), stale);
             rebuilt += corrected ? 0 : 1;
             LOG.atWarn().addKeyValue("segment", exam.segment().path()).log("Rebuilt the derived files of a segment");
         } else {
@@ -127,19 +137,66 @@ final class LogRepair {
         if (mayBeExact(exam) && patchExactly(exam, donors.get())) {
             return;
         }
-        List<Donor> reliable = reliableDonors();
+        List<Donor> reliable = new ArrayList<>();
+        for (Donor donor : reliableDonors()) {
+            reliable.add(audited(exam, donor));
+        }
         boolean copyMayFollow = false;
         for (Donor donor : reliable) {
             Refill refill = refill(List.of(donor));
-            if (copy(exam, refill)) {
+            if (copy(exam, refill, donor.audit())) {
                 return;
             }
             copyMayFollow |= mustWait(refill);
         }
         boolean hasHoles = exam.survey().has(Kind.DAMAGED) || exam.survey().has(Kind.PLACEHOLDER);
         if (hasHoles || !exam.digestDiffers() || !copyMayFollow) {
-            patch(exam, refill(reliable), copyMayFollow);
+            Refill.Gaps gaps = (donor, chunk) -> isConsistent(exam, chunk.removals()) && acceptsGaps(donor, chunk);
+            patch(exam, refill(reliable).with(gaps), copyMayFollow);
         }
+    }
+
+    /** A recreated source can have other records at the same offsets and epochs. It supplies nothing if it contradicts the segment's first intact batch. */
+    private Donor audited(Examination exam, Donor donor) throws IOException {
+        if (donor.audit().isEmpty() || exam.headersInDoubt()) {
+            return donor;
+        }
+        try (SegmentReader file = exam.open()) {
+            Optional<ByteBuffer> intact =
+                    new IntactBatches(file, exam.survey().parts(), exam.view().startOffset()).nextUpTo(Long.MAX_VALUE);
+            if (intact.isEmpty()) {
+                return donor;
+            }
+            ByteBuffer other = donor.read(BatchHeader.lastOffset(intact.get(), 0), exam.endOffset())
+                    .batches()
+                    .slice();
+            boolean valid =
+                    other.hasRemaining() && BatchWalker.faultOrTorn(other, 0) == null && BatchHeader.crcValid(other, 0);
+            return valid
+                            && donor.audit()
+                                    .get()
+                                    .contradicts(intact.get(), other.limit(BatchHeader.sizeInBytes(other, 0)))
+                    ? (from, to) -> Donor.Chunk.NONE
+                    : donor;
+        } catch (Donor.Unavailable e) {
+            return (from, to) -> {
+                throw e;
+            };
+        }
+    }
+
+    private boolean acceptsGaps(Donor donor, Donor.Chunk chunk) throws Donor.Unavailable {
+        return isCompacted()
+                ? donor.mayAdoptCompaction(chunk, log.view().endOffset())
+                : chunk.removals().endOffset() == 0;
+    }
+
+    /** Whether neither log has removed a tombstone or marker that the other's batches of this segment depend on. */
+    private boolean isConsistent(Examination exam, Removals other) {
+        long ownRemovedEnd = exam.view().removals().endOffset();
+        return !isCompacted()
+                || other.endOffset() == ownRemovedEnd
+                || Math.max(other.endOffset(), ownRemovedEnd) <= exam.baseOffset();
     }
 
     private static boolean mayBeExact(Examination exam) {
@@ -155,7 +212,7 @@ final class LogRepair {
     }
 
     private boolean patchExactly(Examination exam, List<Donor> from) throws IOException, Pace.Stopped {
-        Refill refill = refill(from);
+        Refill refill = refill(from).with((donor, chunk) -> true);
         if (!offersAny(refill, exam.ranges(Kind.DAMAGED))) {
             return false;
         }
@@ -177,21 +234,30 @@ final class LogRepair {
             if (exam.readFailure().isPresent() && refill.missedAny()) {
                 throw exam.readFailure().get();
             }
-            long removedEnd = removedEnd(refill);
-            long ownRemovedEnd = exam.view().removals().endOffset();
-            boolean consistent = !isCompacted()
-                    || refill.removals().stream()
-                            .allMatch(other -> other.endOffset() == ownRemovedEnd
-                                    || Math.max(other.endOffset(), ownRemovedEnd) <= exam.baseOffset());
-            if (!consistent && copyMayFollow) {
+            if (exam.batchesIntact() && staging.digest().equals(exam.survey().digest())) {
+                commit.rebuild(exam, unchanged(exam, mustWait(refill) || copyMayFollow), false);
                 return;
             }
-            List<DamagedRange> ranges = settle(exam, missing, mustWait(refill));
+            boolean consistent = refill.removals().stream().allMatch(other -> isConsistent(exam, other));
+            List<DamagedRange> lost = new ArrayList<>(refill.incomplete());
+            if (!consistent) {
+                // The donor's records may belong to keys whose tombstones this log has removed.
+                Stream.concat(exam.ranges(Kind.DAMAGED).stream(), exam.ranges(Kind.PLACEHOLDER).stream())
+                        .filter(hole ->
+                                hole.startOffset() < exam.view().removals().endOffset())
+                        .forEach(hole -> lost.add(hole.in(State.LOST)));
+            }
+            boolean wait = mustWait(refill) || (copyMayFollow && !lost.isEmpty());
+            if (wait && !lost.isEmpty() && !refill.removals().isEmpty()) {
+                return;
+            }
+            List<DamagedRange> ranges =
+                    merge(settle(exam, missing, wait), wait ? List.of() : settle(exam, lost, false));
+            long removedEnd = consistent || !lost.isEmpty() ? removedEnd(refill) : 0;
             boolean shouldBeExact = exam.headersInDoubt()
                     ? exam.digestDiffers()
                     : mayBeExact(exam) && !isCompacted() && missing.isEmpty();
-            boolean doubtful =
-                    !consistent || (shouldBeExact && !exam.expected().digest().equals(Optional.of(staging.digest())));
+            boolean doubtful = shouldBeExact && !exam.expected().digest().equals(Optional.of(staging.digest()));
             if (doubtful && ranges.isEmpty()) {
                 // These are the best batches that exist, but clients may get something else than before.
                 ranges = List.of(DamagedRange.pending(exam.baseOffset(), exam.endOffset())
@@ -222,7 +288,8 @@ final class LogRepair {
     }
 
     /** Replaces the segment by one donor's batches, and with it the segments that the removals of either log affect. */
-    private boolean copy(Examination exam, Refill refill) throws IOException, Pace.Stopped {
+    private boolean copy(Examination exam, Refill refill, Optional<Donor.Audit> audit)
+            throws IOException, Pace.Stopped {
         if (!refill.offersAnyOf(exam.baseOffset(), exam.endOffset())) {
             return false;
         }
@@ -236,40 +303,41 @@ final class LogRepair {
         int from = alone ? now.index() : 0;
         int to = Math.max(now.index(), view.segments().floor(ownRemovedEnd - 1)) + 1;
         try (Staging staging = new Staging(disk, directory)) {
-            for (int i = from; i < to && !refill.missedAny(); i++) {
-                copySegment(view, i, staging, refill);
+            for (int i = from; i < to; i++) {
+                if (!copySegment(view, i, staging, refill, audit)) {
+                    return false;
+                }
             }
             if (refill.removals().size() > 1) {
                 throw new IOException("the other copy was compacted during the repair");
             }
-            if (!refill.missedAny()) {
-                refill.beforeInexactUse();
-                install(now, from, to, staging, List.of(), removedEnd(refill));
-            }
-            return !refill.missedAny();
+            refill.beforeInexactUse();
+            install(now, from, to, staging, List.of(), removedEnd(refill));
+            return true;
         }
     }
 
-    private static void copySegment(SegmentedView view, int index, Staging staging, Refill refill)
+    /** Returns whether the staged segment may replace the stored one. */
+    private boolean copySegment(
+            SegmentedView view, int index, Staging staging, Refill refill, Optional<Donor.Audit> audit)
             throws IOException, Pace.Stopped {
         Segment segment = view.segments().get(index);
         long endOffset = view.endOffsetOf(index);
         staging.begin(segment.baseOffset());
-        if (segment.size() > 0) {
-            refill.copy(segment.baseOffset(), endOffset, new Refill.Sink() {
-                @Override
-                public void onBatch(ByteBuffer batch) throws IOException {
-                    staging.add(batch);
-                }
-
-                @Override
-                public void onMissing(long from, long to) {
-                    // The caller discards a copy that lacks offsets above the log start.
-                }
-            });
-            staging.padTo(endOffset, view.epochAt(endOffset - 1));
+        try (SegmentReader file = new SegmentReader(disk, segment.path())) {
+            List<Part> parts = audit.isEmpty()
+                    ? List.of()
+                    : new Survey(file, segment.size(), segment.baseOffset(), endOffset)
+                            .run(true, batch -> {}, pace)
+                            .parts();
+            SegmentCopy copy = new SegmentCopy(staging, new IntactBatches(file, parts, view.startOffset()), audit);
+            if (segment.size() > 0) {
+                refill.copy(segment.baseOffset(), endOffset, copy);
+                staging.padTo(endOffset, view.epochAt(endOffset - 1));
+            }
+            staging.finish();
+            return !refill.missedAny() && copy.finish();
         }
-        staging.finish();
     }
 
     private long removedEnd(Refill refill) {
@@ -288,6 +356,34 @@ final class LogRepair {
         (ranges.isEmpty() ? LOG.atWarn() : LOG.atError().addKeyValue("ranges", ranges))
                 .addKeyValue("segment", exam.segment().path())
                 .log(ranges.isEmpty() ? "Repaired a damaged segment" : "A damaged segment is not fully repaired");
+    }
+
+    /** The ranges of a segment that keeps its batches. A loss may extend beyond its placeholders, and stays at least until the ledger has it. */
+    private static List<DamagedRange> unchanged(Examination exam, boolean wait) {
+        List<DamagedRange> holes = exam.ranges(Kind.PLACEHOLDER);
+        List<DamagedRange> losses = exam.knownRanges().stream()
+                .filter(known -> known.state() == State.LOST
+                        || (!known.isPending()
+                                && holes.stream()
+                                        .anyMatch(hole -> known.overlaps(hole.startOffset(), hole.endOffset()))))
+                .toList();
+        return merge(settle(exam, holes, wait), losses);
+    }
+
+    /** Joins the ranges that overlap, so that the many gaps of a compacted donor are one loss. */
+    private static List<DamagedRange> merge(List<DamagedRange> holes, List<DamagedRange> losses) {
+        List<DamagedRange> merged = new ArrayList<>();
+        for (DamagedRange next : Stream.concat(holes.stream(), losses.stream())
+                .sorted(Comparator.comparingLong(DamagedRange::startOffset))
+                .toList()) {
+            int last = merged.size() - 1;
+            if (last >= 0 && merged.get(last).overlaps(next.startOffset(), next.endOffset())) {
+                merged.set(last, merged.get(last).joinedWith(next));
+            } else {
+                merged.add(next);
+            }
+        }
+        return merged;
     }
 
     /** Gives each hole its state. Placeholders that were copied from a leader stand for a loss that the leader had established. */
@@ -338,7 +434,8 @@ final class LogRepair {
 
     private Refill refill(List<Donor> from) {
         SegmentedView view = log.view();
-        return new Refill(from, view.epochs(), view.startOffset(), offset -> epochAfter(view, offset), pace);
+        return new Refill(from, view.epochs(), view.startOffset(), offset -> epochAfter(view, offset), pace)
+                .with(this::acceptsGaps);
     }
 
     private static int epochAfter(SegmentedView view, long offset) {

@@ -161,7 +161,10 @@ final class RepairCommit {
         if (producers.isPresent() && baseOffset < endOffset) {
             rederiveFrom(endOffset, producers.get());
         }
-        change(List.of(), () -> log.damage().replace(baseOffset, endOffset, ranges));
+        change(List.of(), () -> {
+            log.damage().replace(baseOffset, endOffset, ranges);
+            log.damage().deleteSpareBytes(baseOffset, endOffset);
+        });
     }
 
     private void reindex(Segment segment, ProducerTable producers) throws IOException {

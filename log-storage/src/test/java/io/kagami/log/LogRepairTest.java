@@ -257,7 +257,7 @@ class LogRepairTest {
         assertThat(damaged.files(".*\\.damaged")).hasSize(1);
         damaged.repair(replica(PLAIN, 0));
         assertThat(offsets(damaged)).hasSize(20);
-        assertThat(damaged.files("damage-checkpoint.*")).isEmpty();
+        assertThat(damaged.files(".*damage.*")).isEmpty();
     }
 
     @ParameterizedTest
@@ -329,7 +329,14 @@ class LogRepairTest {
         Files.delete(damaged.files(".*[.]log").get(0));
         damaged.scrub();
 
-        damaged.repair((from, to) -> {
+        damaged.repair(asSource(source));
+
+        assertThat(offsets(damaged)).doesNotContain(0L);
+        assertThat(damaged.view().replacedTo()).isEqualTo(20);
+    }
+
+    private static Donor asSource(RepairedLog source) {
+        return (from, to) -> {
             Donor.Chunk chunk = source.read(from, to);
             return new Donor.Chunk(
                     chunk.startOffset(),
@@ -337,10 +344,113 @@ class LogRepairTest {
                     chunk.endOffset(),
                     chunk.committedEnd(),
                     new Removals(Long.MAX_VALUE, 0));
-        });
+        };
+    }
 
-        assertThat(offsets(damaged)).doesNotContain(0L);
-        assertThat(damaged.view().replacedTo()).isEqualTo(20);
+    /** A copy that has replaced the keys with records from offset 20 on. */
+    private RepairedLog aheadWithout(int... keys) throws Exception {
+        RepairedLog ahead = replica(COMPACTED, 0);
+        for (int key : keys) {
+            ahead.log().append(Keyed.batch().put("k" + key, "new").build(), 0);
+        }
+        append(ahead, 8, 0);
+        compact(ahead, 2_000);
+        return ahead;
+    }
+
+    @ParameterizedTest
+    @CsvSource({"true, true", "true, false", "false, true"})
+    void aCopyThatIsAheadReplacesNoIntactRecord(boolean compacted, boolean source) throws Exception {
+        RepairedLog ahead = aheadWithout(1, 4, 5, 6);
+        RepairedLog damaged = replica(compacted ? COMPACTED : PLAIN, 0);
+        damaged.flip(5, RECORD);
+
+        for (int pass = 0; pass < 2; pass++) {
+            damaged.scrub();
+            assertThat(damaged.repair(source ? asSource(ahead) : ahead).repairedSegments())
+                    .isZero();
+            assertThat(offsets(damaged)).hasSize(19).doesNotContain(5L);
+            assertThat(damaged.view().damage())
+                    .containsExactly(DamagedRange.pending(5, 6).in(State.LOST));
+            damaged.crashAndStart();
+        }
+    }
+
+    @Test
+    void theGapsOfACopyThatIsAheadAreOneLossOnceNoOtherCopyMayFillThem() throws Exception {
+        Donor source = asSource(aheadWithout(1, 4, 6));
+        RepairedLog damaged = replica(COMPACTED, 0);
+        Files.delete(damaged.files(".*[.]log").get(1));
+        damaged.scrub();
+        assertThat(damaged.repair(RepairedLog.DOWN, source).obstacle()).isPresent();
+        assertThat(damaged.view().damage()).noneMatch(DamagedRange::isUnrecordedLoss);
+
+        for (int pass = 0; pass < 2; pass++) {
+            damaged.repair(source);
+            assertThat(damaged.scrub()).isFalse();
+            assertThat(offsets(damaged)).hasSize(18).doesNotContain(4L, 6L);
+            assertThat(damaged.view().damage())
+                    .containsExactly(DamagedRange.pending(4, 7).in(State.LOST));
+        }
+    }
+
+    @Test
+    void aCopyThatIsAheadFillsAPendingRangeThatItHasInFull() throws Exception {
+        RepairedLog damaged = replica(COMPACTED, 0);
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        damaged.repair(RepairedLog.DOWN);
+
+        assertThat(damaged.repair(asSource(aheadWithout(1, 4, 6))).repairedSegments())
+                .isOne();
+        assertThat(offsets(damaged)).hasSize(20);
+        assertThat(damaged.view().damage()).isEmpty();
+    }
+
+    @Test
+    void aBatchThatTheCopyHasInPartIsKeptAndReported() throws Exception {
+        RepairedLog source = replica(COMPACTED, 0);
+        RepairedLog damaged = replica(COMPACTED, 0);
+        replicas.forEach(each ->
+                each.log().append(Keyed.batch().put("a", "1").put("b", "1").build(), 0));
+        source.log().append(Keyed.batch().put("a", "2").build(), 0);
+        append(source, 8, 0);
+        compact(source, 2_000);
+        damaged.flip(20, RECORD);
+
+        for (int pass = 0; pass < 2; pass++) {
+            damaged.scrub();
+            damaged.repair(asSource(source));
+            assertThat(offsets(damaged)).hasSize(21).doesNotContain(20L);
+            assertThat(damaged.view().damage())
+                    .containsExactly(DamagedRange.pending(20, 22).in(State.LOST));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aPatchThatMayReviveADeletedKeyIsReported(boolean damagedIsCompacted) throws Exception {
+        RepairedLog compacted = replica(COMPACTED, 0);
+        RepairedLog dirty = replica(COMPACTED, 0);
+        compact(compacted, 2_000);
+        replicas.forEach(replica -> append(replica, 8, 0));
+        compact(compacted, 9_000);
+        RepairedLog damaged = damagedIsCompacted ? compacted : dirty;
+        RepairedLog source = damagedIsCompacted ? dirty : compacted;
+        // Neither source can supply a whole copy.
+        if (damagedIsCompacted) {
+            source.log().truncateTo(8);
+        } else {
+            source.log().advanceStart(4);
+        }
+        Files.delete(damaged.files(".*[.]log").get(damagedIsCompacted ? 0 : 2));
+        damaged.scrub();
+        damaged.repair(asSource(source));
+
+        assertThat(offsets(damaged)).hasSize(27).contains(0L).doesNotContain(9L);
+        assertThat(damaged.view().damage())
+                .containsExactly(
+                        (damagedIsCompacted ? DamagedRange.pending(0, 4) : DamagedRange.pending(9, 10)).in(State.LOST));
     }
 
     @Test

@@ -257,6 +257,11 @@ final class LocalPartition implements Replica {
     }
 
     @Override
+    public LogOptions.Compaction compaction() {
+        return log.options().compaction();
+    }
+
+    @Override
     public void onRepaired() {
         change(() -> role.repaired(log.view()));
     }

@@ -3,6 +3,7 @@ package io.kagami.broker.partition;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;
+import io.kagami.log.LogOptions;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -25,6 +26,8 @@ public interface Replica extends Partition {
      * completes. Fails with a StorageFault, or with CorruptRecordException for batches that cannot be appended.
      */
     CompletionStage<Void> replicate(LeaderResponse response);
+
+    LogOptions.Compaction compaction();
 
     /** Empty while the replica is offline. */
     Optional<LogIntegrity> integrity();

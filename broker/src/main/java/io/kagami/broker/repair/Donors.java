@@ -39,6 +39,8 @@ final class Donors {
     private static final long TIMEOUT_MS = 10_000;
     private static final long ELECTION_PAUSE_MS = 100;
     private static final int ATTEMPTS = 20;
+    private static final long CATCH_UP_MS = 5_000;
+    private static final long CATCH_UP_PAUSE_MS = 20;
 
     /** A source does not tell what its compaction has removed. */
     private static final Removals UNKNOWN_REMOVALS = new Removals(Long.MAX_VALUE, 0);
@@ -68,7 +70,7 @@ final class Donors {
         partition.replicas().stream()
                 .filter(node -> node != cluster.nodeId() && !abandons(replica, node))
                 .sorted(Comparator.comparing(node -> !partition.isr().contains(node)))
-                .forEach(node -> donors.add((from, to) -> readReplica(replica, node, from, to)));
+                .forEach(node -> donors.add(new Peer(replica, node)));
         cluster.image()
                 .topic(replica.topicId())
                 .filter(topic -> topic.mirror() != null)
@@ -177,17 +179,65 @@ final class Donors {
                 : new Chunk(chunk.startOffset(), chunk.batches(), chunk.endOffset(), 0, chunk.removals());
     }
 
+    private final class Peer implements Donor {
+        private final Replica replica;
+        private final int node;
+
+        Peer(Replica replica, int node) {
+            this.replica = replica;
+            this.node = node;
+        }
+
+        @Override
+        public Chunk read(long from, long to) throws Unavailable {
+            return readReplica(replica, node, from, to);
+        }
+
+        /** Replicas compact only committed records. A replica that lacks some will fetch them, so nothing is given up meanwhile. */
+        @Override
+        public boolean mayAdoptCompaction(Chunk chunk, long logEndOffset) throws Unavailable {
+            if (logEndOffset < (isInSync(replica) ? chunk.committedEnd() : chunk.endOffset())) {
+                throw new Unavailable("this replica has not caught up with node " + node);
+            }
+            return true;
+        }
+    }
+
     private final class Source implements Donor {
         private final Replica replica;
         private final TopicImage topic;
         private final boolean mayHaveDiverged;
         private final Optional<Unavailable> obstacle;
+        private final long mirroredEnd;
+        private boolean staysAhead;
 
         Source(Replica replica, TopicImage topic, boolean mayHaveDiverged, Optional<Unavailable> obstacle) {
             this.replica = replica;
             this.topic = topic;
             this.mayHaveDiverged = mayHaveDiverged;
             this.obstacle = obstacle;
+            this.mirroredEnd = replica.highWatermark();
+        }
+
+        /** A source that ends below this log was truncated, and may have lost the records for which it removed older ones. */
+        @Override
+        public boolean mayAdoptCompaction(Chunk chunk, long logEndOffset) {
+            return replica.compaction().enabled() && chunk.endOffset() >= mirroredEnd && catchesUp(chunk.endOffset());
+        }
+
+        /** The mirror of a busy topic is always a little behind, so it gets some time. */
+        private boolean catchesUp(long sourceEnd) {
+            for (long waitedMs = 0; !staysAhead && replica.highWatermark() < sourceEnd; waitedMs += CATCH_UP_PAUSE_MS) {
+                staysAhead = waitedMs >= CATCH_UP_MS;
+                pause(CATCH_UP_PAUSE_MS);
+            }
+            return replica.highWatermark() >= sourceEnd;
+        }
+
+        @Override
+        public Optional<Audit> audit() {
+            return Optional.of(new SourceAudit(
+                    replica.compaction(), Platform.current().wallClock().millis()));
         }
 
         @Override

@@ -2,6 +2,7 @@ package io.kagami.log.repair;
 
 import io.kagami.log.Removals;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /** Another copy of a log: a replica, or the source of a mirror. */
 public interface Donor {
@@ -26,8 +27,29 @@ public interface Donor {
         }
     }
 
+    /** Checks a copy that another cluster controls. Each buffer is one valid batch; {@code other} is empty if the copy has none there. */
+    interface Audit {
+        /** Whether the batches have different records at the same offset. */
+        boolean contradicts(ByteBuffer intact, ByteBuffer other);
+
+        boolean mayReplace(ByteBuffer intact, ByteBuffer other);
+    }
+
     /** Blocks for a bounded time. */
     Chunk read(long fromOffset, long toOffset) throws Unavailable;
+
+    /**
+     * Whether the damaged log may lose what compaction has removed from the chunk. That requires at least that it has the newer records of those
+     * keys, which may lie anywhere in this copy. It may block for a bounded time, while the log catches up.
+     */
+    default boolean mayAdoptCompaction(Chunk chunk, long logEndOffset) throws Unavailable {
+        return chunk.endOffset() <= logEndOffset;
+    }
+
+    /** Empty for a replica, whose history and configs are the partition's own. */
+    default Optional<Audit> audit() {
+        return Optional.empty();
+    }
 
     /** Such a copy is used only if it reproduces the segment's checksum, and no repair waits for it. */
     default boolean mayHaveDiverged() {

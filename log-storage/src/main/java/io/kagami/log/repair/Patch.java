@@ -2,7 +2,6 @@ package io.kagami.log.repair;
 
 import io.kagami.log.DamagedRange;
 import io.kagami.log.clean.Pace;
-import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.log.core.EpochHistory;
 import io.kagami.log.core.Placeholders;
@@ -11,12 +10,12 @@ import io.kagami.log.core.ProducerTable;
 import io.kagami.log.repair.Survey.Kind;
 import io.kagami.log.repair.Survey.Part;
 import io.kagami.log.segment.BatchScan;
-import io.kagami.log.segment.Damage;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 
 /** Stages one segment again: its intact batches, what donors have of the others, and placeholders for the rest. Used once. */
 public final class Patch implements Refill.Sink {
@@ -64,18 +63,12 @@ public final class Patch implements Refill.Sink {
     }
 
     private void copy(BatchScan.Source file, Part part, Pace pace) throws IOException, Pace.Stopped {
-        BatchScan scan = new BatchScan(file, part.position(), part.endPosition(), BatchScan.threadWindow());
-        while (scan.next()) {
-            ByteBuffer batch = ByteBuffer.allocate(scan.sizeInBytes());
-            file.fill(batch, scan.position());
-            if (batch.hasRemaining() || !BatchHeader.crcValid(batch.flip(), 0)) {
-                break;
-            }
-            onBatch(batch);
-            pace.spent(batch.limit());
-        }
-        if (scan.position() != part.endPosition()) {
-            throw new Damage("the batch at position " + scan.position() + " has changed during the repair");
+        IntactBatches intact = new IntactBatches(file, List.of(part), 0);
+        for (Optional<ByteBuffer> batch = intact.nextUpTo(Long.MAX_VALUE);
+                batch.isPresent();
+                batch = intact.nextUpTo(Long.MAX_VALUE)) {
+            onBatch(batch.get());
+            pace.spent(batch.get().limit());
         }
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.log.repair;
 
+import io.kagami.log.DamagedRange;
 import io.kagami.log.Removals;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.core.BatchHeader;
@@ -27,6 +28,11 @@ public final class Refill {
         void onMissing(long startOffset, long endOffset) throws IOException;
     }
 
+    /** Decides whether a donor's offsets without a record count as supplied. Otherwise they are missing, because the log may have had records there. */
+    public interface Gaps {
+        boolean areAccepted(Donor donor, Chunk chunk) throws Donor.Unavailable;
+    }
+
     private final List<Donor> donors;
     private final EpochHistory epochs;
     private final long logStartOffset;
@@ -34,6 +40,16 @@ public final class Refill {
     private final Pace pace;
     private final Set<Removals> removals = new HashSet<>();
     private final Set<Donor> suppliers = new LinkedHashSet<>();
+    private final List<DamagedRange> incomplete = new ArrayList<>();
+    private Gaps gaps = (donor, chunk) -> true;
+    /** Whether the gaps of the last chunk are accepted. */
+    private boolean accepted;
+    /** Whether a donor has had a gap in the current range that is not accepted. */
+    private boolean refusedGap;
+    /** The first and the end offset of what the current range lacks. */
+    private long lacksFrom;
+
+    private long lacksTo;
     private String obstacle;
     private boolean missed;
     /** A donor's batch crosses the border of a range, so a neighbor of that range is misplaced. */
@@ -51,7 +67,15 @@ public final class Refill {
         this.pace = pace;
     }
 
+    public Refill with(Gaps rule) {
+        gaps = rule;
+        return this;
+    }
+
     public void copy(long from, long to, Sink sink) throws IOException, Pace.Stopped {
+        refusedGap = false;
+        lacksFrom = to;
+        lacksTo = from;
         long done = from;
         // Offsets below the log start need no copy, but a batch may begin there.
         for (long offset = Math.max(from, logStartOffset); offset < to; ) {
@@ -61,24 +85,83 @@ public final class Refill {
                 offset = resumeOffset;
                 continue;
             }
-            report(
-                    done,
-                    batches.isEmpty() ? offset : Math.min(offset, BatchHeader.baseOffset(batches.get(0), 0)),
-                    sink);
+            long next = batches.isEmpty() ? offset : Math.min(offset, BatchHeader.baseOffset(batches.get(0), 0));
+            report(done, next, sink);
             for (ByteBuffer batch : batches) {
+                if (!accepted) {
+                    reportGaps(next, batch, sink);
+                }
                 sink.onBatch(batch);
+                next = BatchHeader.lastOffset(batch, 0) + 1;
             }
             done = reached;
             offset = reached;
         }
         report(done, to, sink);
+        if (refusedGap && lacksFrom < lacksTo) {
+            incomplete.add(new DamagedRange(lacksFrom, lacksTo, lacksFrom, DamagedRange.State.LOST));
+        }
+    }
+
+    private void reportGaps(long from, ByteBuffer batch, Sink sink) throws IOException {
+        long firstOffset = firstOffset(batch, from);
+        report(from, firstOffset, sink);
+        if (!isFull(batch)) {
+            onLacking(firstOffset, BatchHeader.lastOffset(batch, 0) + 1);
+        }
     }
 
     private void report(long from, long to, Sink sink) throws IOException {
         if (from < to) {
-            missed |= to > logStartOffset;
+            onLacking(from, to);
             sink.onMissing(from, to);
         }
+    }
+
+    private void onLacking(long from, long to) {
+        if (to > logStartOffset) {
+            missed = true;
+            lacksFrom = Math.min(lacksFrom, from);
+            lacksTo = to;
+        }
+    }
+
+    /** The header of a compressed v0 or v1 message tells neither its first offset nor how many records it wraps. */
+    private static boolean isWrapper(ByteBuffer batch) {
+        return BatchHeader.magic(batch, 0) < 2 && BatchHeader.compression(batch, 0) != 0;
+    }
+
+    private static long firstOffset(ByteBuffer batch, long previousEnd) {
+        return isWrapper(batch) ? previousEnd : BatchHeader.baseOffset(batch, 0);
+    }
+
+    /** Whether the batch is known to have a record at each of its offsets. */
+    private static boolean isFull(ByteBuffer batch) {
+        return !isWrapper(batch) && BatchHeader.recordCount(batch, 0) > BatchHeader.lastOffsetDelta(batch, 0);
+    }
+
+    private static boolean hasGaps(List<ByteBuffer> batches, long from, long to) {
+        long next = from;
+        for (ByteBuffer batch : batches) {
+            if (BatchHeader.baseOffset(batch, 0) > next || !isFull(batch)) {
+                return true;
+            }
+            next = BatchHeader.lastOffset(batch, 0) + 1;
+        }
+        return next < to;
+    }
+
+    /** Keeps the batches with records, up to where a preferred donor resumes, and returns their end. A leading gap is left to the next donor. */
+    private long withoutGaps(List<ByteBuffer> batches, long offset, long reached) {
+        refusedGap = true;
+        batches.removeIf(
+                batch -> BatchHeader.recordCount(batch, 0) == 0 || BatchHeader.baseOffset(batch, 0) >= resumeOffset);
+        long firstOffset = batches.isEmpty() ? reached : firstOffset(batches.get(0), offset);
+        if (firstOffset > offset) {
+            resumeOffset = Math.min(resumeOffset, firstOffset);
+            return offset;
+        }
+        return BatchHeader.lastOffset(batches.get(batches.size() - 1), 0) + 1;
     }
 
     /** Whether a donor has anything of the range. */
@@ -98,7 +181,10 @@ public final class Refill {
             try {
                 Chunk chunk = donor.read(offset, to);
                 pace.spent(chunk.batches().remaining());
+                batches.clear();
                 long reached = take(chunk, floor, offset, to, batches);
+                accepted = !hasGaps(batches, offset, reached) || gaps.areAccepted(donor, chunk);
+                reached = accepted ? reached : withoutGaps(batches, offset, reached);
                 if (reached > offset) {
                     removals.add(chunk.removals());
                     suppliers.add(donor);
@@ -161,6 +247,11 @@ public final class Refill {
     /** Why a donor that may have the missing offsets could not be read. */
     public Optional<String> obstacle() {
         return Optional.ofNullable(obstacle);
+    }
+
+    /** For each copied range in which a donor's gaps were not accepted, the offsets from the first to the last one that it lacks. */
+    public List<DamagedRange> incomplete() {
+        return List.copyOf(incomplete);
     }
 
     public boolean missedAny() {

@@ -130,16 +130,15 @@ class CutGapsTest extends DamageScenarios {
         });
     }
 
-    /** The source has replaced a record of the cut with one that was never mirrored. */
+    /** The source has replaced a record of the cut with one beyond it. */
     @Test
     void aRepairWithTheSourcesCompactedBatchesDiscardsTheCut() {
         simulate(() -> {
             mirrorWithCut("compact");
-            source.delayMs = Integer.MAX_VALUE;
             put("a", "c");
+            world.await("the newer records", () -> copy().end() == source.end);
             Cleaner.compact(source, 1);
             Operator.ok(world.operator.pause("t0"));
-            source.delayMs = 0;
             Harm.VALUE.to(batch(leader(), 0, 0));
             assertThat(scrub()).isZero();
             assertThat(consume(0, CUT_END)).containsOnlyKeys(1L);

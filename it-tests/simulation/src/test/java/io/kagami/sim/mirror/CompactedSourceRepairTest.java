@@ -1,0 +1,117 @@
+package io.kagami.sim.mirror;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
+
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.sim.source.Cleaner;
+import io.kagami.sim.world.Node;
+import java.util.List;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The source has compacted away records that this cluster still needs, and then the batch at offset 4 decays. */
+class CompactedSourceRepairTest extends DamageScenarios {
+    private void mirrorKeys(String cleanupPolicy) {
+        configure(cleanupPolicy);
+        put("a", "b", "c");
+        endSegment();
+        put("d", "e", "f");
+        endSegment();
+        assertThat(scrub()).isZero();
+        acceptLoss();
+    }
+
+    private void put(String... keys) {
+        for (String key : keys) {
+            source.put(new SimpleRecord(world.source.env.wallMs(), Utils.utf8(key), new byte[40]));
+        }
+    }
+
+    private void overwrite(boolean mirrored) {
+        if (!mirrored) {
+            Operator.ok(world.operator.pause("t0"));
+        }
+        put("a", "b", "d", "e", "g");
+        if (mirrored) {
+            world.awaitEqual();
+        }
+        Cleaner.compact(source, 1);
+    }
+
+    private void assertOnlyTheDamagedBatchIsLost() {
+        world.world.nodes().forEach(node -> Harm.VALUE.to(batch(node, 1, 1)));
+        for (int pass = 0; pass < 2; pass++) {
+            assertThat(scrub()).isOne();
+            world.await("the ledger entry", () -> !world.ledger().isEmpty());
+            assertThat(consume(0, 6)).containsOnlyKeys(0L, 1L, 2L, 3L, 5L);
+            assertThat(world.ledger())
+                    .extracting(LedgerEntry::kind, LedgerEntry::firstOffset, LedgerEntry::lastOffset)
+                    .containsExactly(tuple(LedgerEntry.Kind.DAMAGED, 4L, 4L));
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aPausedTopicKeepsItsIntactRecords(int nodes) {
+        simulate(1, nodes, () -> {
+            mirrorKeys("compact");
+            overwrite(false);
+            assertOnlyTheDamagedBatchIsLost();
+        });
+    }
+
+    @Test
+    void aTopicThatIsNotCompactedHereReportsTheSourcesGap() {
+        simulate(() -> {
+            mirrorKeys("delete");
+            overwrite(true);
+            assertOnlyTheDamagedBatchIsLost();
+        });
+    }
+
+    @Test
+    void recordsWithinThisTopicsCompactionLagStay() {
+        simulate(() -> {
+            world.configs.put("topic.properties.exclude", "min.compaction.lag.ms");
+            mirrorKeys("compact");
+            world.setTopicConfig("t0", "min.compaction.lag.ms", "3600000");
+            overwrite(true);
+            assertOnlyTheDamagedBatchIsLost();
+        });
+    }
+
+    @Test
+    void aLogThatHasTheNewerRecordsLosesNothing() {
+        settings.put("log.cleaner.backoff.ms", "3600000");
+        simulate(() -> {
+            mirrorKeys("compact");
+            overwrite(true);
+            Harm.VALUE.to(batch(leader(), 1, 1));
+
+            assertThat(scrub()).isZero();
+            assertThat(consume(0, source.end)).containsOnlyKeys(2L, 5L, 6L, 7L, 8L, 9L, 10L);
+            assertThat(world.ledger()).isEmpty();
+        });
+    }
+
+    @Test
+    void aReplicaThatIsDownIsAwaited() {
+        simulate(1, 3, () -> {
+            mirrorKeys("compact");
+            overwrite(false);
+            List<Node> followers = followers(T0);
+            followers.get(0).stop().join();
+            Harm.VALUE.to(batch(leader(), 1, 1));
+            Harm.VALUE.to(batch(followers.get(1), 1, 1));
+            assertThat(scrub()).isOne();
+
+            world.restartAll();
+            assertThat(consume(0, 6)).containsOnlyKeys(0L, 1L, 2L, 3L, 4L, 5L);
+            assertThat(world.ledger()).isEmpty();
+        });
+    }
+}
