@@ -24,13 +24,21 @@ import java.util.UUID;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Keeps ranges of logs through their truncation, in one file for each segment. A segment that the truncation deletes is kept as a hard link, and one
  * that it shortens as a copy. A file gets its name only when it is complete. One thread uses this class, and its methods block.
  */
 public final class RetainedSegments {
-    private static final String DIRECTORY = SalvageFiles.DIRECTORY + "/handover";
+    private static final Logger LOG = LoggerFactory.getLogger(RetainedSegments.class);
+
+    /** A failover needs these files, so they are apart from the salvage files, which an operator may remove. */
+    private static final String DIRECTORY = "handover";
+
+    private static final String FORMAT_8_DIRECTORY = SalvageFiles.DIRECTORY + "/handover";
+    private static final String TEMPORARY = "segment" + Checkpoint.TEMPORARY;
     private static final int CHUNK_BYTES = 1 << 20;
 
     /** Bounds the buffer that a damaged length can claim. */
@@ -56,9 +64,9 @@ public final class RetainedSegments {
 
         private long readPosition;
 
-        Part(Path root, TailId key, long from, long to, long bytes) {
+        Part(Path root, String directory, TailId key, long from, long to, long bytes) {
             this.root = root;
-            this.file = root.resolve(DIRECTORY)
+            this.file = root.resolve(directory)
                     .resolve(key.topicId() + "-" + key.partition() + "-" + key.id() + "-" + from + "-" + to + "-"
                             + bytes + ".batches");
             this.from = from;
@@ -88,31 +96,56 @@ public final class RetainedSegments {
 
     private void load() throws IOException {
         for (Path root : roots.get()) {
-            for (Path file : loaded.contains(root) ? List.<Path>of() : disk.list(root.resolve(DIRECTORY))) {
-                Matcher name = NAME.matcher(file.getFileName().toString());
-                if (name.matches()) {
-                    TailId key = new TailId(
-                            UUID.fromString(name.group(1)),
-                            Integer.parseInt(name.group(2)),
-                            Long.parseLong(name.group(3)));
-                    add(
-                            key,
-                            new Part(
-                                    root,
-                                    key,
-                                    Long.parseLong(name.group(4)),
-                                    Long.parseLong(name.group(5)),
-                                    Long.parseLong(name.group(6))));
-                } else if (file.equals(temporary(root))) {
-                    disk.delete(file);
-                }
+            if (!loaded.contains(root)) {
+                migrate(root);
+                load(root, FORMAT_8_DIRECTORY);
+                load(root, DIRECTORY);
+                loaded.add(root);
             }
-            loaded.add(root);
+        }
+    }
+
+    /** Each file is in one of the two directories at all times. Both are loaded, so a crash or a full disk loses none. */
+    private void migrate(Path root) {
+        Path from = root.resolve(FORMAT_8_DIRECTORY);
+        Path to = root.resolve(DIRECTORY);
+        if (!disk.exists(from)) {
+            return;
+        }
+        try {
+            disk.createDirectory(to);
+            disk.forceDirectory(root);
+            for (Path file : disk.list(from)) {
+                disk.rename(file, to.resolve(file.getFileName()));
+            }
+            disk.forceDirectory(to);
+            disk.delete(from);
+        } catch (IOException e) {
+            LOG.atWarn()
+                    .addKeyValue("directory", from)
+                    .addKeyValue("reason", e.toString())
+                    .log(
+                            "Cannot move the retained records of a handover. Keep this directory, because a failover needs it");
+        }
+    }
+
+    private void load(Path root, String directory) throws IOException {
+        for (Path file : disk.list(root.resolve(directory))) {
+            Matcher name = NAME.matcher(file.getFileName().toString());
+            if (name.matches()) {
+                TailId key = new TailId(
+                        UUID.fromString(name.group(1)), Integer.parseInt(name.group(2)), Long.parseLong(name.group(3)));
+                long from = Long.parseLong(name.group(4));
+                long to = Long.parseLong(name.group(5));
+                add(key, new Part(root, directory, key, from, to, Long.parseLong(name.group(6))));
+            } else if (file.getFileName().toString().equals(TEMPORARY)) {
+                disk.delete(file);
+            }
         }
     }
 
     private static Path temporary(Path root) {
-        return root.resolve(DIRECTORY).resolve("segment" + Checkpoint.TEMPORARY);
+        return root.resolve(DIRECTORY).resolve(TEMPORARY);
     }
 
     private void add(TailId key, Part part) {
@@ -167,7 +200,12 @@ public final class RetainedSegments {
                 boolean linked =
                         deleted && end == segmentEnd && view.damage().isEmpty() && link(segment, temporary(root));
                 Part part = new Part(
-                        root, key, offset, end, linked ? segment.size() : copy(log, offset, end, temporary(root)));
+                        root,
+                        DIRECTORY,
+                        key,
+                        offset,
+                        end,
+                        linked ? segment.size() : copy(log, offset, end, temporary(root)));
                 disk.rename(temporary(root), part.file);
                 add(key, part);
             } finally {
@@ -175,7 +213,6 @@ public final class RetainedSegments {
             }
         }
         disk.forceDirectory(root.resolve(DIRECTORY));
-        disk.forceDirectory(root.resolve(SalvageFiles.DIRECTORY));
         disk.forceDirectory(root);
     }
 
@@ -298,6 +335,7 @@ public final class RetainedSegments {
             if (disk.exists(part.file)) {
                 disk.createDirectory(file.getParent());
                 disk.forceDirectory(part.root.resolve(SalvageFiles.DIRECTORY));
+                disk.forceDirectory(part.root);
                 disk.rename(part.file, file);
                 disk.forceDirectory(file.getParent());
                 files.add(file);

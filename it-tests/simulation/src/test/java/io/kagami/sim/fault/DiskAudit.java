@@ -39,7 +39,7 @@ public final class DiskAudit {
     private static final long POLL_MS = 700;
     /** Files that nothing reads, or that a clean shutdown writes anew for the next start. */
     private static final Pattern UNUSED = Pattern.compile(
-            "(reserve|kagami\\.ports|leader-epoch-checkpoint.*|clean-shutdown-epoch|\\.lock|audit\\.log|\\.damaged|\\.deleted|\\.tmp)$|/salvage/|-(delete|stray)/");
+            "(reserve|kagami\\.ports|leader-epoch-checkpoint.*|clean-shutdown-epoch|\\.lock|audit\\.log|\\.damaged|\\.deleted|\\.tmp)$|/(salvage|handover)/|-(delete|stray)/");
 
     private final World world;
     private final Client client;

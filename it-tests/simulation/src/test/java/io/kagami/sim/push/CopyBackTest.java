@@ -327,7 +327,7 @@ class CopyBackTest {
                     receipts.get(receipts.size() - 1).partitions().get(0);
             assertThat(receipt.recordsBehind()).isEqualTo(world.log(0).hidden);
             outage.awaitNoFiles();
-            assertThat(EarlyOutage.files(node, TOPIC + "-0")).isNotEmpty();
+            assertThat(EarlyOutage.files(node, "salvage/" + TOPIC + "-0")).isNotEmpty();
         });
     }
 }

@@ -165,10 +165,10 @@ final class EarlyOutage {
                 .allMatch(node -> files(node, "handover").isEmpty()));
     }
 
-    /** The files in a directory below {@code salvage}. */
+    /** The files in a directory below the log directory. */
     static List<String> files(Node node, String name) {
         try (SimFileSystem files = node.machine().files()) {
-            Path directory = files.getPath(node.settings().get("log.dirs"), "salvage", name);
+            Path directory = files.getPath(node.settings().get("log.dirs"), name);
             try (Stream<Path> found = Files.exists(directory) ? Files.list(directory) : Stream.empty()) {
                 return found.map(Path::toString).toList();
             }
