@@ -20,6 +20,7 @@ import io.kagami.mirror.coordinator.operation.Operations;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.coordinator.push.Pushes;
+import io.kagami.mirror.coordinator.restore.MovedTopics;
 import io.kagami.mirror.coordinator.restore.RestoreCommand;
 import io.kagami.mirror.coordinator.restore.Restores;
 import io.kagami.mirror.coordinator.start.Discovery;
@@ -167,7 +168,14 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private Runnable command(Operation operation) {
         return switch (operation.request().kind()) {
             case START -> new StartCommand(mirror, source, leaders, starter, syncs.failoverChanges(), operation);
-            case RESTORE -> new RestoreCommand(mirror, starter, syncs.failoverChanges(), restores, operation);
+            case RESTORE ->
+                new RestoreCommand(
+                        mirror,
+                        starter,
+                        syncs.failoverChanges(),
+                        restores,
+                        new MovedTopics(mirror, leaders),
+                        operation);
             case STOP, DRAIN -> stops.command(operation);
             case PUSH -> pushes.push(operation);
             case HANDOVER -> pushes.handOver(operation);
@@ -196,12 +204,16 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<List<TopicResult>> recover(List<String> topics, List<String> exclude, Set<Permit> permits) {
+        boolean sparesHeld = !permits.contains(Permit.ACCEPT_CONFIG)
+                && Stream.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY)
+                        .anyMatch(permits::contains);
         return onCurrentMetadata(
                 Command.RECOVER,
                 topics,
                 exclude,
                 pushes::recover,
-                (selected, results) -> commands.recover(selected, permits, results));
+                (selected, results) -> commands.recover(
+                        sparesHeld ? selected.withoutHeld(mirror, topics) : selected, permits, results));
     }
 
     @Override

@@ -38,6 +38,12 @@ public interface PushCalls {
     /** Compares the ends of both logs, and changes nothing. */
     CompletionStage<Survey> survey(MirrorPartition partition, Target target);
 
+    /** @param difference the first, or null */
+    record HistoryStep(long nextOffset, Notice difference) {}
+
+    /** Compares the next of the records that both logs have had, and accepts no gap on the target. Requires format version 9. */
+    CompletionStage<HistoryStep> compareHistory(MirrorPartition partition, Target target, long fromOffset);
+
     /** Saves the next of the target's records that this cluster lacks, with a ledger entry. */
     CompletionStage<SalvageStep> salvage(MirrorPartition partition, Target target, long fromOffset);
 

@@ -140,6 +140,12 @@ public final class PushLeader implements PushCalls {
     }
 
     @Override
+    public CompletionStage<HistoryStep> compareHistory(
+            MirrorPartition partition, PushCalls.Target target, long fromOffset) {
+        return new TargetSurvey(context, partition, target).compareHistory(fromOffset);
+    }
+
+    @Override
     public CompletionStage<PushCalls.SalvageStep> salvage(
             MirrorPartition partition, PushCalls.Target target, long fromOffset) {
         return new TargetSurvey(context, partition, target).salvage(fromOffset);

@@ -8,6 +8,7 @@ import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.peer.PushCalls.HistoryStep;
 import io.kagami.mirror.peer.PushCalls.SalvageStep;
 import io.kagami.mirror.peer.PushCalls.Survey;
 import io.kagami.mirror.ports.LocalPushes;
@@ -106,6 +107,10 @@ final class TargetSurvey {
 
     private LogComparer.Pair pair(History history, long sharedOffset) {
         boolean compacted = target.compacted() || context.mirror().compacted(id.topic());
+        return pair(history, sharedOffset, compacted);
+    }
+
+    private LogComparer.Pair pair(History history, long sharedOffset, boolean compacted) {
         return new LogComparer.Pair(
                 id,
                 target.topicId(),
@@ -197,6 +202,18 @@ final class TargetSurvey {
                 log.isEmpty() ? new PushProgress.Compaction(Long.MAX_VALUE, 0, 0) : known.compaction();
         return new PushProgress(
                 origin, compaction, known.verifiedOffset(), log.endOffset(), 0, PushProgress.NO_OWNER, null);
+    }
+
+    CompletableFuture<HistoryStep> compareHistory(long from) {
+        return history().thenCompose(history -> {
+            long first = Math.max(from, context.log(id).view().startOffset());
+            long shared = history.known().confirmedOffset();
+            return first >= shared
+                    ? completedFuture(new HistoryStep(log.endOffset(), null))
+                    : context.comparer()
+                            .step(pair(history, shared, false), first, shared, LogComparer.FETCH_BYTES)
+                            .thenApply(result -> new HistoryStep(result.nextOffset(), result.difference()));
+        });
     }
 
     /** History that this cluster has deleted gets files of its own, because an operator would not produce it again. */

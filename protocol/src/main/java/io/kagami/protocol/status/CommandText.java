@@ -99,8 +99,8 @@ public final class CommandText {
         };
     }
 
-    /** {@code --topics} takes patterns and the keyword {@code all}. */
-    private static String onlyMatching(String topic) {
+    /** The word that selects only this topic, because {@code --topics} takes patterns and the keyword {@code all}. */
+    public static String onlyMatching(String topic) {
         if (PLAIN_TOPIC.matcher(topic).matches()) {
             return topic;
         }

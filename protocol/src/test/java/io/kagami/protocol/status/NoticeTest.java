@@ -94,7 +94,7 @@ class NoticeTest {
         assertThat(gap.text(mirror.withTopics(List.of("a", "all", "a"))))
                 .contains("`kagami mirrors recover m --topics 'a,(all)' --recopy --command-config 'my file'`");
         assertThat(List.of(gap.text(), gap.text(mirror), gap.text(mirror.withTopics(many))))
-                .allMatch(text -> text.endsWith("Run the mirrors recover command with --recopy to copy it again"));
+                .allMatch(text -> text.contains("copy it again with the mirrors recover command with --recopy, "));
     }
 
     @Test

@@ -12,6 +12,7 @@ import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.StatusCode;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -364,5 +365,45 @@ class RestoreTest {
         world.await("the end of the restore", () -> !isRestoring());
         world.awaitEqual();
         world.auditor.claims().checkRestored("t0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aPatternLeavesOutATopicThatFailedOverMoreThanADayAgoAndHasTakenWrites(int nodes) {
+        MirrorWorld.simulate(1, nodes, Map.of(), started -> {
+            List.of("t-idle", "t-drilled", "t.moved").forEach(topic -> started.source.create(topic, 2));
+            failOver(started, Map.of());
+            ok(world.operator.stop("t-idle"));
+            ok(world.operator.stop("t.moved"));
+            world.applications.produce("t0", 0);
+            world.applications.produce("t.moved", 1);
+            setClocks(Duration.ofHours(23));
+            assertThat(ok(world.operator.restore("all", Permit.DRY_RUN)).topics())
+                    .hasSize(3);
+
+            setClocks(Duration.ofHours(25));
+            world.crash(false);
+            world.run(20_000);
+            ok(world.operator.stop("t-drilled"));
+            world.applications.produce("t-drilled", 0);
+            assertThat(List.of(
+                            world.operator.restore("t.*", Permit.DRY_RUN), world.operator.restore("all", Permit.FORCE)))
+                    .allSatisfy(response -> {
+                        assertThat(ok(response).topics())
+                                .extracting(result -> result.topic())
+                                .containsExactlyInAnyOrder("t-idle", "t-drilled");
+                        assertThat(response.notices()).containsExactly(StatusCode.RESTORE_LEAVES_OUT.of("t.moved, t0"));
+                    });
+            assertThat(ok(world.operator.restore("all")).topics()).isEmpty();
+            assertThat(world.writable("t0", 0)).isTrue();
+
+            assertThat(codes(ok(world.operator.restore("t0")))).contains(StatusCode.RESTORE_TRUNCATES);
+            assertThat(codes(ok(world.operator.restore("t\\.moved")))).contains(StatusCode.RESTORE_TRUNCATES);
+            world.awaitEqual();
+        });
+    }
+
+    private void setClocks(Duration ahead) {
+        world.world.nodes().forEach(node -> node.machine().setClock(ahead.toMillis()));
     }
 }

@@ -2,12 +2,14 @@ package io.kagami.mirror.coordinator.operation;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,6 +29,12 @@ import org.apache.kafka.common.protocol.Errors;
 public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused, List<PushedTopic> pushed) {
     public List<String> names() {
         return topics.stream().map(LocalTopic::name).toList();
+    }
+
+    /** Whether a word is the topic's name, either plain or escaped as in a suggested command. */
+    public static boolean isNamed(List<String> words, String topic) {
+        return (words.contains(topic) && !topic.equals(TopicSelector.ALL))
+                || words.contains(CommandText.onlyMatching(topic));
     }
 
     public static TopicSelection of(MirrorContext mirror, List<String> words, List<String> exclude) {
@@ -58,6 +66,22 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
                         topic.name(), mirror.decide(topic, command).cause())));
         return new TopicSelection(
                 topics.stream().filter(topic -> topic.role().isMirrored()).toList(), results, pushed);
+    }
+
+    /** For a command that truncates: leaves out the topics with held records, unless they are named. */
+    public TopicSelection withoutHeld(MirrorContext mirror, List<String> words) {
+        List<LocalTopic> kept = new ArrayList<>();
+        List<TopicResult> results = new ArrayList<>(refused);
+        for (LocalTopic topic : topics) {
+            if (RetentionRules.isStartHeld(
+                            mirror.destinationConfigs(mirror.cluster().configs().overrides(topic.name())))
+                    && !isNamed(words, topic.name())) {
+                results.add(TopicResults.invalidState(topic.name(), StatusCode.RECOVER_LEAVES_OUT.of()));
+            } else {
+                kept.add(topic);
+            }
+        }
+        return new TopicSelection(kept, results, pushed);
     }
 
     /** The stopped topics that a drill may have left behind. One has been migrated instead if {@code topics.exclude} matches it or the source mirrors it back. */

@@ -367,8 +367,11 @@ final class HandoverGroups {
      * the sync has raised this cluster's to its log start offset, which would skip the older records of the target.
      */
     private boolean isUnconsumed(PushedTopic topic, int partition, long found, long own) {
-        if (found > own) {
-            return found <= topic.push().partitions().get(partition).origin().startOffset();
+        long pushedFrom = topic.push().partitions().get(partition).origin().startOffset();
+        if (pushedFrom == 0) {
+            return false; // A recreated topic has no older records.
+        } else if (found > own) {
+            return found <= pushedFrom;
         }
         long start = startOffsets.getOrDefault(new At(topic.name(), partition), -1L);
         if (start < 0) {

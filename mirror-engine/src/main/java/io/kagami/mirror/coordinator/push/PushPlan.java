@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
@@ -14,10 +15,12 @@ import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
 import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.peer.PushCalls.HistoryStep;
 import io.kagami.mirror.peer.PushCalls.Survey;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalPushes;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetReaders.Readers;
 import io.kagami.mirror.source.TargetTopics.Template;
@@ -53,10 +56,18 @@ final class PushPlan {
     private static final List<AclOperation> ALWAYS_NEEDED =
             List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS);
 
+    /** How the command permits the deletion of the target's topic. */
+    enum Recreate {
+        NEVER,
+        /** A pattern also selects topics of other origins, whose namesakes on the target it must not delete. */
+        BY_PATTERN,
+        BY_NAME
+    }
+
     private final PushPeers peers;
     private final LocalTopic local;
     private final Topic target;
-    private final boolean mayRecreate;
+    private final Recreate permitted;
     private final boolean acceptsConfigs;
 
     /** The topic's last push, if it had this target topic. */
@@ -78,11 +89,11 @@ final class PushPlan {
     private boolean recreates;
     private Recreation saved;
 
-    private PushPlan(PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate, boolean acceptsConfigs) {
+    private PushPlan(PushPeers peers, LocalTopic local, Topic target, Recreate permitted, boolean acceptsConfigs) {
         this.peers = peers;
         this.local = local;
         this.target = target;
-        this.mayRecreate = mayRecreate;
+        this.permitted = permitted;
         this.acceptsConfigs = acceptsConfigs;
         this.earlier = peers.mirror()
                 .pushes()
@@ -96,8 +107,8 @@ final class PushPlan {
     }
 
     static CompletableFuture<PushPlan> of(
-            PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate, boolean acceptsConfigs) {
-        PushPlan plan = new PushPlan(peers, local, target, mayRecreate, acceptsConfigs);
+            PushPeers peers, LocalTopic local, Topic target, Recreate permitted, boolean acceptsConfigs) {
+        PushPlan plan = new PushPlan(peers, local, target, permitted, acceptsConfigs);
         return plan.inspect()
                 .thenCompose(inspected -> peers.topics().mayWriteMarkers(local.name()))
                 .thenApply(markers -> {
@@ -191,7 +202,8 @@ final class PushPlan {
                     List<Notice> failures = earlier.flatMap(Push::divergence).or(() -> taken(target)).stream()
                             .toList();
                     return failures.isEmpty()
-                            ? survey().thenCompose(surveyed -> decide(obstacles()))
+                            ? survey().thenCompose(surveyed -> obstaclesWithHistory())
+                                    .thenCompose(this::decide)
                             : decide(failures);
                 });
     }
@@ -296,6 +308,56 @@ final class PushPlan {
                 .toList();
     }
 
+    /**
+     * A survey compares only the ends of the logs, so it misses what the target has compacted by mistake. Finding that reads the whole topic, which
+     * is worthwhile if records are held, or if the operator has asked to recreate this very topic.
+     */
+    private CompletableFuture<List<Notice>> obstaclesWithHistory() {
+        List<Notice> obstacles = obstacles();
+        boolean suspect = permitted == Recreate.BY_NAME || RetentionRules.isStartHeld(peers.localConfigs(local.name()));
+        if (!obstacles.isEmpty()
+                || !suspect
+                || peers.mirror().compacted(local.name())
+                || !peers.mirror().cluster().hasFormat9()) {
+            return completedFuture(obstacles);
+        }
+        List<MirrorPartition> ids = peers.mirror().partitionsOf(local).subList(0, logs.size());
+        return peers.flow()
+                .each(ids, PushPeers.PARTITIONS_AT_ONCE, this::compareHistory)
+                .thenApply(
+                        all -> all.stream().flatMap(Optional::stream).limit(1).toList());
+    }
+
+    private CompletableFuture<Optional<Notice>> compareHistory(MirrorPartition id) {
+        TargetLog log = logs.get(id.partition());
+        return peers.flow()
+                .iterate(
+                        new HistoryStep(log.startOffset(), null),
+                        step -> step.difference() != null || step.nextOffset() >= log.endOffset(),
+                        step -> peers.flow()
+                                .retry(
+                                        PushPeers.RETRY_MS,
+                                        () -> peers.atLeader(
+                                                id,
+                                                leader ->
+                                                        leader.compareHistory(id, partition(log), step.nextOffset()))))
+                .thenApply(last -> Optional.ofNullable(last.difference())
+                        .map(found -> found.with(Notice.SUBJECTS, "partition " + id.partition())));
+    }
+
+    private boolean mayRecreate() {
+        String mirror = peers.mirror().name();
+        boolean related = mirror.equals(local.mirror())
+                || target.id().equals(local.sourceTopicId())
+                || target.id().equals(local.topicId())
+                || peers.mirror()
+                        .pushes()
+                        .find(local.name())
+                        .filter(pushed -> pushed.push().mirror().equals(mirror))
+                        .isPresent();
+        return permitted == Recreate.BY_NAME || (permitted == Recreate.BY_PATTERN && related);
+    }
+
     private CompletableFuture<Void> decide(List<Notice> obstacles) {
         if (obstacles.isEmpty()) {
             return keep();
@@ -308,8 +370,11 @@ final class PushPlan {
             if (writers.contains(-1L)) {
                 notices.add(StatusCode.PUSH_RECENT_PLAIN_WRITERS.of());
             }
-            if (mayRecreate) {
+            if (mayRecreate()) {
                 return recreate(obstacles.get(0));
+            }
+            if (permitted == Recreate.BY_PATTERN) {
+                refusals.add(StatusCode.PUSH_UNRELATED_TOPIC.of());
             }
             refusals.addAll(obstacles);
             return completedFuture(null);

@@ -3,6 +3,8 @@ package io.kagami.mirror.coordinator.push;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.coordinator.push.PushPlan.Recreate;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.TargetConfigs;
@@ -37,7 +39,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
     CompletableFuture<TopicResult> run() {
-        boolean recreate = operation.request().selection().permits().contains(Permit.RECREATE);
+        Recreate recreate = recreate();
         PushedTopic running = peers.mirror().pushed(local.name()).orElse(null);
         TopicResult unchanged = Optional.ofNullable(running)
                 .flatMap(topic -> topic.push().failure())
@@ -47,7 +49,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
                         running != null && running.push().paused()
                                 ? List.of(StatusCode.ALREADY_PUSHED.of(), StatusCode.TOPIC_PAUSED.of())
                                 : List.of(StatusCode.ALREADY_PUSHED.of())));
-        if (running != null && !recreate) {
+        if (running != null && recreate == Recreate.NEVER) {
             return completedFuture(unchanged);
         }
         return retry(() -> peers.topics().describe(local.name()))
@@ -58,7 +60,16 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
                         : plan(recreate));
     }
 
-    private CompletableFuture<TopicResult> plan(boolean recreate) {
+    private Recreate recreate() {
+        if (!operation.request().selection().permits().contains(Permit.RECREATE)) {
+            return Recreate.NEVER;
+        }
+        return TopicSelection.isNamed(operation.request().selection().topics(), local.name())
+                ? Recreate.BY_NAME
+                : Recreate.BY_PATTERN;
+    }
+
+    private CompletableFuture<TopicResult> plan(Recreate recreate) {
         return retry(() -> peers.topics()
                         .describe(local.name())
                         .thenCompose(target -> PushPlan.of(peers, local, target, recreate, acceptsConfigs())))
@@ -168,7 +179,8 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
             step = requireTemplate(plan, target)
                     .thenCompose(same -> peers.topics().grow(target, local.partitions()));
         } else {
-            return requireTemplate(plan, target).thenCompose(same -> PushPlan.of(peers, local, target, false, true));
+            return requireTemplate(plan, target)
+                    .thenCompose(same -> PushPlan.of(peers, local, target, Recreate.NEVER, true));
         }
         return step.thenApply(done -> {
             throw new Refused(

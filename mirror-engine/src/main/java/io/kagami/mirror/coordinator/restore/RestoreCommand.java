@@ -41,10 +41,14 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** Runs one restore operation: starts stopped topics with the mark of a restore, and waits until {@link Restores} has removed it. Used on the mirror's loop only. */
 public final class RestoreCommand implements Runnable, TopicStarter.Observer, Steps<RestoreState> {
+    /** So many of the longest topic names fit into the value of a notice. */
+    private static final int NAMES_PER_WARNING = 30;
+
     private final MirrorContext mirror;
     private final TopicStarter starter;
     private final FailoverChanges changes;
     private final Restores restores;
+    private final MovedTopics moved;
     private final Operation operation;
     private final TopicRequest request;
 
@@ -60,11 +64,13 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
             TopicStarter starter,
             FailoverChanges changes,
             Restores restores,
+            MovedTopics moved,
             Operation operation) {
         this.mirror = mirror;
         this.starter = starter;
         this.changes = changes;
         this.restores = restores;
+        this.moved = moved;
         this.operation = operation;
         this.request = operation.request().selection();
         TopicSelection.selector(List.of(), request.exclude());
@@ -90,6 +96,7 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
                 operation.add(refused);
             }
         }
+        List<LocalTopic> byPattern = new ArrayList<>();
         int matched = selection.refused().size();
         Map<Notice, List<String>> pushed = new LinkedHashMap<>();
         for (LocalTopic topic : selection.topics()) {
@@ -104,6 +111,9 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
                 unfinished.put(topic.name(), new ArrayList<>());
             } else if (verdict.proceeds()) {
                 toStart.add(topic.name());
+                if (!TopicSelection.isNamed(request.topics(), topic.name())) {
+                    byPattern.add(topic);
+                }
             } else if (named || operation.precedes(topic)) {
                 Notice nothing = StatusCode.NOTHING_TO_RESTORE.of();
                 operation.add(
@@ -119,7 +129,21 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
         if (matched == 0) {
             operation.warn("no selected topic has failed over, so there is nothing to restore");
         }
-        changes.groups(toStart, this::start, operation::fail);
+        moved.among(
+                byPattern,
+                leftOut -> {
+                    warnOfLeftOut(leftOut);
+                    toStart.removeAll(Set.copyOf(leftOut));
+                    changes.groups(toStart, this::start, operation::fail);
+                },
+                operation::fail);
+    }
+
+    private void warnOfLeftOut(List<String> topics) {
+        for (int from = 0; from < topics.size(); from += NAMES_PER_WARNING) {
+            List<String> names = topics.subList(from, Math.min(topics.size(), from + NAMES_PER_WARNING));
+            operation.warn(StatusCode.RESTORE_LEAVES_OUT.of(String.join(", ", names)));
+        }
     }
 
     private void start(Map<String, Groups> byTopic) {
