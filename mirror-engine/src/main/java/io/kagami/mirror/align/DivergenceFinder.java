@@ -14,6 +14,7 @@ import io.kagami.mirror.source.OffsetLookup;
 import io.kagami.mirror.source.OffsetLookup.Request;
 import io.kagami.mirror.source.OffsetLookup.Response;
 import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.status.TruncationPreview.Identity;
 import java.util.function.Consumer;
 
 /**
@@ -75,6 +76,21 @@ final class DivergenceFinder {
                 ? new Step.Ask(source.leader(id.topic(), id.partition()).epoch(), at.endOffset())
                 : CutSearch.begin(local, bound);
         step(id, local, Math.min(bound, at.endOffset()), first, then);
+    }
+
+    /** Unlike {@link #find}, this takes no deleted batch for an equal one. */
+    void identify(
+            MirrorPartition id, long mirroredEnd, long sourceStart, Consumer<Identity> then, Consumer<String> failed) {
+        probe.compare(id, mirroredEnd, outcome -> {
+            if (outcome instanceof Outcome.Unavailable no) {
+                failed.accept(no.text());
+            } else if (outcome instanceof Outcome.Compared at && at.verdict() != TailSearch.Verdict.UNKNOWN) {
+                then.accept(at.verdict() == TailSearch.Verdict.SAME ? Identity.SAME : Identity.OTHER);
+            } else {
+                boolean shorter = outcome instanceof Outcome.Beyond batch && sourceStart < batch.next();
+                then.accept(shorter ? Identity.OTHER : Identity.UNKNOWN);
+            }
+        });
     }
 
     private void step(MirrorPartition id, CutSearch.Local local, long expected, Step step, Consumer<Found> then) {

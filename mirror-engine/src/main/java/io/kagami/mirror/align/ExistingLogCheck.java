@@ -11,6 +11,7 @@ import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.mirror.status.TruncationPreview.Identity;
 import io.kagami.mirror.status.TruncationPreview.Range;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.apache.kafka.common.Uuid;
 
 /** Compares the logs of an existing topic with the source's, once, without changing them. Used on the mirror's loop only. */
 final class ExistingLogCheck {
@@ -33,6 +35,7 @@ final class ExistingLogCheck {
     private final List<Range> unrelated = new ArrayList<>();
     private final List<Range> permitted = new ArrayList<>();
     private final List<TruncationPreview.Recopy> recopies = new ArrayList<>();
+    private Identity identity = Identity.NO_RECORDS;
     private int open;
 
     ExistingLogCheck(
@@ -76,6 +79,7 @@ final class ExistingLogCheck {
 
     private void check(MirrorPartition id, Position at, Optional<LastPosition> bound) {
         if (bound.isEmpty()) {
+            identity = identity.and(Identity.UNKNOWN);
             if (restores() || permits.contains(Permit.FROM_SCRATCH)) {
                 permitted.add(new Range(id.partition(), at.startOffset(), at.endOffset(), ""));
                 finishedOne();
@@ -87,6 +91,7 @@ final class ExistingLogCheck {
         divergence.find(id, at, bound.get().endOffset(), found -> {
             if (found instanceof Found.Point point) {
                 checkRecopy(new RecopyCheck.Log(id, topic.sourceTopicId(), at, point, bound.get()));
+                checkIdentity(id, bound.get(), point);
                 boolean gap = point.sourceStart() > at.endOffset();
                 // A truncation also takes the compaction gap below it, which a restore copies again.
                 long from =
@@ -138,6 +143,25 @@ final class ExistingLogCheck {
         return permits.contains(Permit.RESTORE);
     }
 
+    private void checkIdentity(MirrorPartition id, LastPosition stop, Found.Point point) {
+        if (topic.mirror() == null || !Uuid.ZERO_UUID.equals(topic.sourceTopicId()) || stop.endOffset() == 0) {
+            return;
+        }
+        open++;
+        divergence.identify(
+                id,
+                stop.endOffset(),
+                point.sourceStart(),
+                found -> {
+                    identity = identity.and(found);
+                    finishedOne();
+                },
+                problem -> {
+                    problems.add("partition " + id.partition() + ": " + problem);
+                    finishedOne();
+                });
+    }
+
     /** A topic that was never mirrored here has no failover to undo. */
     private void checkRecopy(RecopyCheck.Log log) {
         boolean startsOver = log.common().end() <= RecopyCheck.firstOffset(mirror, log.id(), log.common());
@@ -184,7 +208,7 @@ final class ExistingLogCheck {
 
     private void finishedOne() {
         if (--open == 0) {
-            done.accept(new TruncationPreview(problems, diverged, unrelated, permitted, recopies));
+            done.accept(new TruncationPreview(problems, diverged, unrelated, permitted, recopies, identity));
         }
     }
 }

@@ -11,15 +11,17 @@ import java.util.stream.Stream;
  * @param unrelated logs without a known common offset, which need {@code --from-scratch}
  * @param permitted records whose truncation the command permits
  * @param recopies partitions that differ from the source below their tail
+ * @param identity meaningful only if the source topic had no ID while it was mirrored; since format version 9
  */
 public record TruncationPreview(
         List<String> problems,
         List<Range> diverged,
         List<Range> unrelated,
         List<Range> permitted,
-        List<Recopy> recopies) {
+        List<Recopy> recopies,
+        Identity identity) {
     public static final TruncationPreview NOTHING =
-            new TruncationPreview(List.of(), List.of(), List.of(), List.of(), List.of());
+            new TruncationPreview(List.of(), List.of(), List.of(), List.of(), List.of(), Identity.NO_RECORDS);
 
     public TruncationPreview {
         problems = List.copyOf(problems);
@@ -27,10 +29,11 @@ public record TruncationPreview(
         unrelated = List.copyOf(unrelated);
         permitted = List.copyOf(permitted);
         recopies = List.copyOf(recopies);
+        identity = identity == null ? Identity.UNKNOWN : identity;
     }
 
     public static TruncationPreview failed(String problem) {
-        return new TruncationPreview(List.of(problem), List.of(), List.of(), List.of(), List.of());
+        return new TruncationPreview(List.of(problem), List.of(), List.of(), List.of(), List.of(), Identity.UNKNOWN);
     }
 
     /** Combines the previews of different partitions. */
@@ -40,7 +43,8 @@ public record TruncationPreview(
                 both(diverged, other.diverged),
                 both(unrelated, other.unrelated),
                 both(permitted, other.permitted),
-                both(recopies, other.recopies));
+                both(recopies, other.recopies),
+                identity.and(other.identity));
     }
 
     private static <T> List<T> both(List<T> first, List<T> second) {
@@ -57,6 +61,19 @@ public record TruncationPreview(
 
     /** The offsets [from, end) may differ. */
     public record Recopy(int partition, RecopyReason reason, long from, long end) {}
+
+    /** Whether the source's topic is the one that was mirrored, by the last mirrored batches. A later constant outweighs an earlier one. */
+    public enum Identity {
+        /** Nothing was mirrored, so another topic would replace nothing. */
+        NO_RECORDS,
+        UNKNOWN,
+        SAME,
+        OTHER;
+
+        public Identity and(Identity other) {
+            return compareTo(other) >= 0 ? this : other;
+        }
+    }
 
     public enum RecopyReason {
         DELETED("mirrored records were deleted on the destination"),

@@ -18,6 +18,9 @@ import java.util.Map;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Starts of names that the destination already has, and sources whose topics have no ids. */
 class TopicIdentityTest extends PartitionScenarios {
@@ -151,6 +154,62 @@ class TopicIdentityTest extends PartitionScenarios {
                     old.end,
                     StatusCode.SOURCE_OFFSET_DECREASED,
                     Map.of("bound", "log start", "previous", "" + old.start, "offset", "0"));
+        });
+    }
+
+    private Uuid failOverAndUpgradeSource() {
+        ok(world.operator.stop("t0"));
+        world.applications.produce("t0", 0);
+        world.source.topics.get("t0").id = world.source.env.uuid();
+        world.source.fetchVersion = 17;
+        return world.source.topics.get("t0").id;
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aTopicThatGainsItsIdWhileItIsStoppedIsRestored(int nodes) {
+        MirrorWorld.simulate(1, nodes, Map.of(), started -> {
+            world = started;
+            world.source.fetchVersion = 12;
+            world.source
+                    .create("t0", 4, Uuid.ZERO_UUID)
+                    .partitions
+                    .subList(0, 3)
+                    .forEach(log -> world.source.produce(log, 5));
+            world.startMirror();
+            world.awaitEqual();
+            Uuid id = failOverAndUpgradeSource();
+            world.source.logs("t0").forEach(world.source::produce);
+
+            ok(world.operator.restore("t0", Permit.DRY_RUN));
+            assertThat(world.topic("t0").sourceTopicId()).isEqualTo(Uuid.ZERO_UUID);
+            ok(world.operator.restore("t0"));
+
+            assertThat(world.topic("t0").sourceTopicId()).isEqualTo(id);
+            world.awaitEqual();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, false", "100, false", "100, true"})
+    void aTopicThatIsRecreatedWithItsFirstIdDoesNotReplaceTheCopy(int batches, boolean expired) {
+        simulate(() -> {
+            mirrorWithoutId();
+            failOverAndUpgradeSource();
+            world.run(1_000);
+            long end = copy().end();
+            create(1);
+            produce(batches);
+            source.trim(expired ? source.end : 0);
+
+            assertThat(List.of(
+                            world.operator.restore("t0", Permit.DRY_RUN),
+                            world.operator.restore("t0"),
+                            world.operator.start("t0", Permit.RECOPY)))
+                    .allSatisfy(response -> assertThat(response.topics().get(0).causes())
+                            .anyMatch(notice(StatusCode.TOPIC_ID_DIFFERS)));
+            assertThat(world.writable("t0", 0)).isTrue();
+            assertThat(copy().end()).isEqualTo(end);
         });
     }
 }

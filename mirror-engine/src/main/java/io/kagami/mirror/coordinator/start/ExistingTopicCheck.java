@@ -12,6 +12,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.mirror.status.TruncationPreview.Identity;
 import io.kagami.mirror.status.TruncationPreview.Range;
 import io.kagami.mirror.sync.AclGate;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -27,10 +28,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Starts mirroring into an existing topic with the source's topic id, if no record would be truncated or the command permits it. This is a preview:
+ * Starts mirroring into an existing copy of the source's topic, if no record would be truncated or the command permits it. This is a preview:
  * alignment determines the actual truncation. Used on the mirror's loop only.
  */
 public final class ExistingTopicCheck {
@@ -72,6 +74,10 @@ public final class ExistingTopicCheck {
     }
 
     void begin() {
+        if (!hasKnownId() && !mayHaveGainedId()) {
+            refuseId(null);
+            return;
+        }
         if (topic.partitions().size() < destination.partitions()) {
             Notice counts = StatusCode.PARTITIONS_REMOVED.of(topic.partitions().size(), destination.partitions());
             done.accept(TopicResult.of(topic.name(), Errors.INVALID_REQUEST, counts));
@@ -84,15 +90,50 @@ public final class ExistingTopicCheck {
             } else if (loop.isPresent()) {
                 done.accept(TopicResult.of(
                         topic.name(), Errors.INVALID_REQUEST, loop.get().cause()));
-            } else if (permits.contains(Permit.RECOPY)) {
+            } else if (permits.contains(Permit.RECOPY) && hasKnownId()) {
                 adopt(TruncationPreview.NOTHING); // a recopy permits truncating everything
             } else {
                 List<KnownCommon.Memory> memory = IntStream.range(0, destination.partitions())
                         .mapToObj(partition -> response.memory(destination.topicId(), partition))
                         .toList();
-                previewer.preview(destination, permits, memory, this::decide);
+                previewer.preview(destination, permits, memory, hasKnownId() ? this::decide : this::identify);
             }
         });
+    }
+
+    private boolean hadNoId() {
+        return destination.sourceTopicId() == null
+                || destination.sourceTopicId().equals(Uuid.ZERO_UUID);
+    }
+
+    private boolean hasKnownId() {
+        return topic.topicId().equals(hadNoId() ? destination.topicId() : destination.sourceTopicId())
+                || (topic.topicId().equals(Uuid.ZERO_UUID) && destination.mirror() != null);
+    }
+
+    /** An upgrade of the source gives its topics IDs. Only the records tell such a topic from a recreated one. */
+    private boolean mayHaveGainedId() {
+        return hadNoId() && mirror.name().equals(destination.mirror());
+    }
+
+    private void identify(TruncationPreview preview) {
+        if (!mirror.cluster().hasFormat9()) {
+            refuseId("their records are compared only once all nodes are upgraded");
+        } else if (!preview.problems().isEmpty()) {
+            decide(preview);
+        } else if (preview.identity() == Identity.OTHER) {
+            refuseId("it lacks the last mirrored records");
+        } else if (preview.identity() == Identity.UNKNOWN) {
+            refuseId("no record shows that they are the same topic");
+        } else {
+            decide(permits.contains(Permit.RECOPY) ? TruncationPreview.NOTHING : preview);
+        }
+    }
+
+    /** @param reason null if the IDs alone decide */
+    private void refuseId(String reason) {
+        Notice other = StatusCode.TOPIC_ID_DIFFERS.of(destination.topicId(), topic.topicId());
+        done.accept(TopicResult.of(topic.name(), Errors.INCONSISTENT_TOPIC_ID, other.with("reason", reason)));
     }
 
     /** Describes the total, then the first few partitions. */

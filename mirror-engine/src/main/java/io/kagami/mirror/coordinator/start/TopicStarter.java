@@ -36,7 +36,6 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Resolves the names and patterns of a start, and creates each topic or checks the existing one. Used on the mirror's loop only. */
@@ -425,16 +424,6 @@ public final class TopicStarter {
                 .findFirst();
         if (push.isPresent()) {
             done.accept(TopicResults.refused(topic.name(), push.get()));
-            return;
-        }
-        Uuid known = destination.sourceTopicId() == null
-                        || destination.sourceTopicId().equals(Uuid.ZERO_UUID)
-                ? destination.topicId()
-                : destination.sourceTopicId();
-        boolean wasMirrored = destination.mirror() != null;
-        if (!topic.topicId().equals(known) && !(topic.topicId().equals(Uuid.ZERO_UUID) && wasMirrored)) {
-            Notice other = StatusCode.TOPIC_ID_DIFFERS.of(destination.topicId(), topic.topicId());
-            done.accept(TopicResult.of(topic.name(), Errors.INCONSISTENT_TOPIC_ID, other));
             return;
         }
         // A repeated command can race with its first operation, which a new coordinator has resumed.
