@@ -198,6 +198,35 @@ class FormatVersionsIT {
     }
 
     @Test
+    void version8KeepsItsHeldAndRetainedRecordsAndItsCut() throws IOException {
+        try (KagamiProcess source = FormatFixtures.open(8, "source");
+                KagamiProcess kagami = FormatFixtures.open(8, "standby");
+                Admin admin = Fill.admin(kagami.bootstrap());
+                Operator operator = new Operator(kagami)) {
+            assertThat(Fill.get(admin.listConsumerGroupOffsets("billing").partitionsToOffsetAndMetadata())
+                            .get(new TopicPartition("running", 0))
+                            .offset())
+                    .isEqualTo(2);
+            FormatFixtures.assertContinues(source, kagami, "dr", "running");
+            assertThat(Eventually.ends(kagami.bootstrap(), List.of("skipped")).values())
+                    .singleElement()
+                    .matches(end -> end > 1000);
+            assertThat(operator.receipts("skipped")).hasSize(1);
+
+            kagami.mirrors("failover", "back", "--topics", "returned", "--force")
+                    .ok();
+            assertThat(Reading.values(kagami, "returned", "read_committed")).hasSize(10);
+
+            kagami.mirrors("failover", "cut", "--topics", "all", "--consistent").ok();
+            assertThat(Reading.values(kagami, "exact", "read_committed")).containsExactly("a", "b", "c");
+
+            Fill.one(source.bootstrap(), "held");
+            Eventually.succeeds(SOON, () -> assertThat(Reading.values(kagami, "held", "read_committed"))
+                    .containsExactly("a", "b", "served"));
+        }
+    }
+
+    @Test
     void version3KeepsItsCredentialsAclsAndQuotas() throws Exception {
         try (SecuredKagami kagami = new SecuredKagami("format-3").scramListener()) {
             FormatFixtures.unzip(3, "secured", kagami.process());

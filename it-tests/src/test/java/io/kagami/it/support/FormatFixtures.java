@@ -20,9 +20,10 @@ public final class FormatFixtures {
     }
 
     public static KagamiProcess open(int version, String fixture) throws IOException {
-        // The fixtures age, and their committed offsets must not expire.
+        // The fixtures age, and their records and committed offsets must not expire.
         KagamiProcess kagami = KagamiProcess.stopped(
-                "format-" + version + "-" + fixture, Map.of("offsets.retention.minutes", "2147483647"));
+                "format-" + version + "-" + fixture,
+                Map.of("offsets.retention.minutes", "2147483647", "log.retention.ms", "-1"));
         unzip(version, fixture, kagami);
         kagami.start();
         return kagami;
