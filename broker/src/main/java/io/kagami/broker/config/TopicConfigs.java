@@ -3,6 +3,7 @@ package io.kagami.broker.config;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.core.config.ConfigRules;
+import io.kagami.mirror.core.config.RetentionRules;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -40,6 +41,7 @@ public final class TopicConfigs {
         return DEFINITIONS.configKeys().values().stream()
                 .filter(key -> !key.internalConfig || overrides.containsKey(key.name))
                 .map(key -> key.name)
+                .filter(name -> !RetentionRules.HIDDEN_MARKERS.contains(name))
                 .sorted()
                 .toList();
     }

@@ -237,6 +237,18 @@ public enum TopicKey {
             null,
             bool(),
             "Set by a mirror: the log start offset does not follow the source's until kagami mirrors recover with --accept-config."),
+    MIRROR_COMPACTION_HELD(
+            RetentionRules.COMPACTION_HELD,
+            null,
+            null,
+            bool(),
+            "Set by a mirror: the topic keeps records that the source may have compacted."),
+    MIRROR_ACCEPTED(
+            RetentionRules.ACCEPTED,
+            null,
+            null,
+            any(ConfigDef.Type.STRING),
+            "Set by a broker: the retention and compaction configs that a restore returns to."),
     MIRROR_START_OFFSETS(
             StartOffsets.CONFIG,
             null,

@@ -29,6 +29,7 @@ import io.kagami.mirror.source.SourceMirrors;
 import io.kagami.mirror.status.DeletionCheck;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.TruncationPreview;
+import io.kagami.mirror.status.TruncationPreview.RecopyReason;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
@@ -73,6 +74,14 @@ public final class Alignment {
     private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current) {
         boolean mirroring() {
             return why != Trigger.STATE;
+        }
+
+        <T> Consumer<T> ifCurrent(Consumer<T> next) {
+            return value -> {
+                if (current.getAsBoolean()) {
+                    next.accept(value);
+                }
+            };
         }
     }
 
@@ -534,26 +543,23 @@ public final class Alignment {
     /** Decides on a recopy before the tail is truncated, because the tail is the evidence. */
     private void restore(Run run, LastPosition stop, int attempt) {
         PartitionAlignment part = run.part();
-        findDivergence(
-                run,
-                stop.endOffset(),
-                attempt,
-                (at, common) -> recopyCheck.run(
-                        new RecopyCheck.Log(part.id(), part.fetch().sourceKey().topicId(), at, common, stop),
-                        true,
-                        reason -> {
-                            if (run.current().getAsBoolean()) {
-                                reason.ifPresentOrElse(
-                                        why -> planner.restoreAll(
-                                                part, run.current(), at, common, why.text(), () -> attempt(run, 1)),
-                                        () -> first(run, at, Optional.of(stop), attempt));
-                            }
-                        },
-                        problem -> {
-                            if (run.current().getAsBoolean()) {
-                                retry(run, problem, attempt);
-                            }
-                        }));
+        Consumer<String> failed = run.ifCurrent(problem -> retry(run, problem, attempt));
+        findDivergence(run, stop.endOffset(), attempt, (at, common) -> {
+            RecopyCheck.Log log =
+                    new RecopyCheck.Log(part.id(), part.fetch().sourceKey().topicId(), at, common, stop);
+            Runnable truncateTail = () -> first(run, at, Optional.of(stop), attempt);
+            Consumer<RecopyReason> recopy = why -> recopyCheck.keptOffset(
+                    log,
+                    run.ifCurrent(kept -> {
+                        if (kept < common.common()) {
+                            planner.restoreAll(part, run.current(), log, kept, why.text(), () -> attempt(run, 1));
+                        } else {
+                            truncateTail.run();
+                        }
+                    }),
+                    failed);
+            recopyCheck.run(log, true, run.ifCurrent(reason -> reason.ifPresentOrElse(recopy, truncateTail)), failed);
+        });
     }
 
     private void first(Run run, Position log, Optional<LastPosition> bound, int attempt) {
@@ -568,11 +574,11 @@ public final class Alignment {
             if (bound.isPresent() && found.end() < at.endOffset()) {
                 ExistingLogCheck.onlyMarks(mirror, part.id(), at, found, bound.get(), only -> {
                     if (run.current().getAsBoolean()) {
-                        judgeFirst(run, at, found, true, only);
+                        checkGap(run, at, found, true, only, attempt);
                     }
                 });
             } else {
-                judgeFirst(run, at, found, bound.isPresent(), false);
+                checkGap(run, at, found, bound.isPresent(), false, attempt);
             }
         });
     }
@@ -589,7 +595,20 @@ public final class Alignment {
     }
 
     /** @param onlyMarks whether only the control records of an earlier stop would be truncated */
-    private void judgeFirst(Run run, Position at, Found.Point found, boolean bounded, boolean onlyMarks) {
+    private void checkGap(Run run, Position at, Found.Point found, boolean bounded, boolean onlyMarks, int attempt) {
+        if (bounded && run.part().fetch().sourceStart() > at.endOffset()) {
+            recopyCheck.keepsDeleted(
+                    run.part().id().topic(),
+                    run.ifCurrent(keeps -> judgeFirst(run, at, found, true, onlyMarks, !keeps)),
+                    run.ifCurrent(problem -> retry(run, problem, attempt)));
+        } else {
+            judgeFirst(run, at, found, bounded, onlyMarks, false);
+        }
+    }
+
+    /** @param emptied whether a retention gap empties the log */
+    private void judgeFirst(
+            Run run, Position at, Found.Point found, boolean bounded, boolean onlyMarks, boolean emptied) {
         PartitionAlignment part = run.part();
         long common = found.end();
         if (bounded && common < at.endOffset() && planner.failsAsLostHandover(part, common)) {
@@ -597,12 +616,12 @@ public final class Alignment {
         }
         boolean gap = bounded && part.fetch().sourceStart() > at.endOffset();
         boolean copiesBack = mirror.pushes().retained().pending(part.id()).isPresent();
-        long from = gap && !copiesBack ? at.startOffset() : Math.max(at.startOffset(), common);
+        long from = emptied && !copiesBack ? at.startOffset() : Math.max(at.startOffset(), common);
         if (!bounded && !planner.permitted(part, Permit.FROM_SCRATCH)) {
             refuse(part, StatusCode.NO_ALIGNMENT_POSITION, at.startOffset(), at.endOffset());
         } else if (bounded
                 && from < at.endOffset()
-                && !(onlyMarks && !gap)
+                && !(onlyMarks && !emptied)
                 && !planner.permitted(part, Permit.TRUNCATE_LOCAL)) {
             refuse(part, StatusCode.LOCAL_RECORDS, from, at.endOffset());
         } else if (gap && common >= at.endOffset()) {

@@ -13,6 +13,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.Identity;
 import io.kagami.mirror.status.TruncationPreview.Range;
+import io.kagami.mirror.status.TruncationPreview.RecopyReason;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -92,30 +93,45 @@ final class ExistingLogCheck {
             if (found instanceof Found.Point point) {
                 checkRecopy(new RecopyCheck.Log(id, topic.sourceTopicId(), at, point, bound.get()));
                 checkIdentity(id, bound.get(), point);
-                boolean gap = point.sourceStart() > at.endOffset();
-                // A truncation also takes the compaction gap below it, which a restore copies again.
-                long from =
-                        gap ? at.startOffset() : Math.max(at.startOffset(), restores() ? point.common() : point.end());
-                if (from < at.endOffset() && !permits.contains(Permit.TRUNCATE_LOCAL)) {
-                    onlyMarks(mirror, id, at, point, bound.get(), only -> {
-                        if (only && !gap) {
-                            finishedOne();
-                        } else {
-                            addDivergedRange(id, at, from, bound.get());
-                        }
-                    });
-                    return;
-                }
-                if (from < at.endOffset()) {
-                    permitted.add(new Range(id.partition(), from, at.endOffset(), ""));
+                if (point.sourceStart() > at.endOffset()) {
+                    recopyCheck.keepsDeleted(
+                            id.topic(),
+                            keeps -> checkTail(id, at, point, bound.get(), !keeps),
+                            problem -> fail(id, problem));
+                } else {
+                    checkTail(id, at, point, bound.get(), false);
                 }
             } else if (found instanceof Found.Unavailable no) {
-                problems.add("partition " + id.partition() + ": the request to the source failed: " + no.text());
+                fail(id, "the request to the source failed: " + no.text());
             } else {
-                problems.add("partition " + id.partition() + ": " + ((Found.Refused) found).text());
+                fail(id, ((Found.Refused) found).text());
             }
-            finishedOne();
         });
+    }
+
+    private void fail(MirrorPartition id, String problem) {
+        problems.add("partition " + id.partition() + ": " + problem);
+        finishedOne();
+    }
+
+    /** @param emptied whether a retention gap empties the log */
+    private void checkTail(MirrorPartition id, Position at, Found.Point point, LastPosition bound, boolean emptied) {
+        // A truncation also takes the compaction gap below it, which a restore copies again.
+        long from = emptied ? at.startOffset() : Math.max(at.startOffset(), restores() ? point.common() : point.end());
+        if (from < at.endOffset() && !permits.contains(Permit.TRUNCATE_LOCAL)) {
+            onlyMarks(mirror, id, at, point, bound, only -> {
+                if (only && !emptied) {
+                    finishedOne();
+                } else {
+                    addDivergedRange(id, at, from, bound);
+                }
+            });
+            return;
+        }
+        if (from < at.endOffset()) {
+            permitted.add(new Range(id.partition(), from, at.endOffset(), ""));
+        }
+        finishedOne();
     }
 
     /**
@@ -172,14 +188,32 @@ final class ExistingLogCheck {
         recopyCheck.run(
                 log,
                 restores(),
-                reason -> {
-                    reason.ifPresent(why -> recopies.add(recopyCheck.range(log, why)));
+                reason -> reason.ifPresentOrElse(why -> addRecopy(log, why), this::finishedOne),
+                problem -> fail(log.id(), problem));
+    }
+
+    private void addRecopy(RecopyCheck.Log log, RecopyReason reason) {
+        TruncationPreview.Recopy range = recopyCheck.range(log, reason);
+        if (!restores()) {
+            recopies.add(range);
+            finishedOne();
+            return;
+        }
+        recopyCheck.keptOffset(
+                log,
+                kept -> {
+                    if (kept < log.common().common()) {
+                        recopies.add(range);
+                    } else if (mirror.cluster().hasFormat9()) {
+                        recopies.add(new TruncationPreview.Recopy(
+                                range.partition(), RecopyReason.HELD, range.from(), range.end()));
+                    } else {
+                        problems.add("partition " + range.partition()
+                                + ": a recopy would remove held records; finish the upgrade first");
+                    }
                     finishedOne();
                 },
-                problem -> {
-                    problems.add("partition " + log.id().partition() + ": " + problem);
-                    finishedOne();
-                });
+                problem -> fail(log.id(), problem));
     }
 
     private void addDivergedRange(MirrorPartition id, Position at, long from, LastPosition bound) {

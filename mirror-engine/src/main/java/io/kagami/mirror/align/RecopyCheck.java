@@ -1,5 +1,8 @@
 package io.kagami.mirror.align;
 
+import io.kagami.log.LogSlice;
+import io.kagami.log.LogView;
+import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
@@ -7,6 +10,7 @@ import io.kagami.mirror.align.DivergenceFinder.Found;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.LossLedger.Wait;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
@@ -15,8 +19,12 @@ import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.RecopyReason;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
@@ -68,6 +76,51 @@ final class RecopyCheck {
                 failed);
     }
 
+    /** Finds the offset below which a recopy must keep the log, because the source may lack its records. It is 0 if there is none. */
+    void keptOffset(Log log, Consumer<Long> then, Consumer<String> failed) {
+        long sourceStart = log.common().sourceStart();
+        retention.afterRestore(
+                log.id().topic(),
+                restored -> {
+                    Optional<LeaderLog> local = mirror.local().log(log.id());
+                    if (restored.kept().compacted()
+                            && log.at().startOffset() < log.common().end()) {
+                        then.accept(log.common().common());
+                    } else if (!restored.kept().deleted()
+                            || log.at().startOffset()
+                                    >= Math.min(sourceStart, log.common().end())) {
+                        then.accept(0L);
+                    } else if (local.isEmpty()) {
+                        failed.accept("the destination log is not open");
+                    } else {
+                        mirror.onLoop(
+                                CompletableFuture.supplyAsync(
+                                        () -> batchBoundary(local.get().view(), sourceStart),
+                                        mirror.pushes().readers()),
+                                then,
+                                failure ->
+                                        failed.accept("the destination log cannot be read: " + Texts.reason(failure)));
+                    }
+                },
+                failed);
+    }
+
+    /** The offset itself, or the end of the batch that it would split. It blocks on the disk. */
+    private static long batchBoundary(LogView view, long offset) {
+        try (LogSlice slice = view.read(offset - 1, offset, 1, true).orElse(null)) {
+            return slice == null
+                    ? offset
+                    : BatchHeader.lastOffset(slice.readInto(ByteBuffer.allocate(slice.sizeInBytes())), 0) + 1;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** Finds whether the log outlasts a retention gap at the start of mirroring. */
+    void keepsDeleted(String topic, Consumer<Boolean> then, Consumer<String> failed) {
+        retention.afterRestore(topic, restored -> then.accept(restored.kept().deleted()), failed);
+    }
+
     private void checkLedger(Log log, Consumer<Optional<RecopyReason>> then, Consumer<String> failed) {
         long first = firstOffset(mirror, log.id(), log.common());
         mirror.whenDone(
@@ -97,8 +150,10 @@ final class RecopyCheck {
                         boolean written = common < log.at().endOffset()
                                 && (marks.endOffset() != log.at().endOffset()
                                         || !marks.aborted().isEmpty());
-                        retention.restoredConfigs(
-                                log.id().topic(), configs -> decide(log, written, configs, then, failed), failed);
+                        retention.afterRestore(
+                                log.id().topic(),
+                                restored -> decide(log, written, restored.configs(), then, failed),
+                                failed);
                     },
                     failure -> failed.accept("the destination log cannot be read: " + Texts.reason(failure)));
         } else {

@@ -33,7 +33,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles a source whose log starts above the destination's end. The log restarts there, or is padded up to there while a consistent cut needs its
+ * Handles a source whose log starts above the destination's end. The log restarts there, or is padded up to there while a consistent cut or a hold needs its
  * records, or the partition fails, by policy or to keep its records. Used on the mirror's loop only.
  */
 final class RetentionGaps {
@@ -143,6 +143,14 @@ final class RetentionGaps {
         long lastMissing = gap.sourceStart() - 1;
         if (mirror.config().haltOnRetentionGap()) {
             halt(gap, StatusCode.RETENTION_GAP_HALTED.of(gap.firstMissing(), lastMissing, mirror.name()));
+        } else if (beginsMirroring(gap)) {
+            retention.check(gap.id().topic(), gap.current(), gap.ifCurrent(verdict -> {
+                switch (verdict) {
+                    case DELETE -> restart(gap);
+                    case UNKNOWN -> loseRecords(gap);
+                    case HELD, OWN_RETENTION -> readFirstBatch(gap);
+                }
+            }));
         } else if (planner.permitted(gap.part(), Permit.TRUNCATE_LOCAL)) {
             restart(gap);
         } else if (gap.at().isEmpty() && gap.firstMissing() >= mirror.handedOverOffset(gap.id())) {
@@ -201,11 +209,23 @@ final class RetentionGaps {
                 && gap.firstMissing() == gap.at().endOffset()
                 && !Lifecycle.firstAlignment(gap.part().owner().state());
         if (held) {
-            Consumer<PartitionData> read = gap.ifCurrent(data -> onFirstBatch(gap, data));
-            source.probes().read(gap.id(), gap.sourceStart(), BATCH_BYTES, read, gap.ifCurrent(gap.retry()));
+            readFirstBatch(gap);
         } else {
             restart(gap);
         }
+    }
+
+    /** A start or a restore may truncate what was written since the stop, but not the records that the topic keeps. */
+    private boolean beginsMirroring(Gap gap) {
+        return Lifecycle.firstAlignment(gap.part().owner().state())
+                && !gap.at().isEmpty()
+                && mirror.handedOverOffset(gap.id()) < 0
+                && mirror.cluster().hasFormat8();
+    }
+
+    private void readFirstBatch(Gap gap) {
+        Consumer<PartitionData> read = gap.ifCurrent(data -> onFirstBatch(gap, data));
+        source.probes().read(gap.id(), gap.sourceStart(), BATCH_BYTES, read, gap.ifCurrent(gap.retry()));
     }
 
     private void restart(Gap gap) {
@@ -260,7 +280,10 @@ final class RetentionGaps {
         mirror.onLoop(
                 mirror.local().openTransactions(gap.id()),
                 gap.ifCurrent(open -> {
-                    if (open.size() > endOffset - gap.firstMissing()) {
+                    boolean fits = open.size() <= endOffset - gap.firstMissing();
+                    if (!fits && beginsMirroring(gap)) {
+                        halt(gap, kept(gap, "the source no longer has them"));
+                    } else if (!fits) {
                         restart(gap);
                     } else {
                         guard.check(
@@ -286,7 +309,8 @@ final class RetentionGaps {
 
     private void pad(Gap gap, long endOffset, List<ProducerEntry> open) {
         String text = report(gap, endOffset).cause();
-        String action = text + "; the destination keeps its earlier records for the consistent cut"
+        String action = text + "; the destination keeps its earlier records"
+                + (beginsMirroring(gap) ? "" : " for the consistent cut")
                 + (open.isEmpty() ? "" : ", and has aborted the transactions that were open in them");
         // The mark differs from those of a restart and a halt.
         long mark = TruncationPlanner.upTo(gap.firstMissing(), endOffset);

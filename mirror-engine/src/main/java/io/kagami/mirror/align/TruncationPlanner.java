@@ -161,26 +161,35 @@ final class TruncationPlanner {
         run(part, current, plan, then);
     }
 
-    /** Empties the log for a restore. The offsets below the common point get the same records again, so groups are rewound only to that point. */
+    /**
+     * Truncates the log for a restore. The offsets below the common point get the same records again, so groups are
+     * rewound only to that point.
+     *
+     * @param keptOffset the records below it stay; 0 to empty the log
+     */
     void restoreAll(
             PartitionAlignment part,
             BooleanSupplier current,
-            Position at,
-            Found.Point common,
+            RecopyCheck.Log log,
+            long keptOffset,
             String reason,
             Runnable then) {
+        Position at = log.at();
+        Found.Point common = log.common();
+        boolean whole = keptOffset == 0;
         long first = RecopyCheck.firstOffset(mirror, part.id(), common);
-        long from = Math.min(first, at.startOffset());
+        long from = whole ? Math.min(first, at.startOffset()) : keptOffset;
         long mark = upTo(command(part), at.endOffset());
         LogTruncator.Plan plan = new LogTruncator.Plan(
                 Kind.FAILBACK_CUT,
                 from,
-                first,
+                whole ? first : -1,
                 from,
                 at.endOffset() - 1,
                 mark,
                 common.common(),
-                "recopy: truncated the whole log to undo a failover, because " + reason,
+                "recopy: truncated " + (whole ? "the whole log" : "all but the held records")
+                        + " to undo a failover, because " + reason,
                 false);
         Runnable empty = () -> runTail(part, current, plan, common, then);
         if (!mirror.config().salvage() || common.common() <= at.startOffset() || common.common() >= at.endOffset()) {

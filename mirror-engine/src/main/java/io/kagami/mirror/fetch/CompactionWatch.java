@@ -8,6 +8,7 @@ import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.mirror.loop.Moment;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.status.RetentionCheck;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.HashMap;
@@ -31,6 +32,7 @@ final class CompactionWatch {
 
     private final MirrorContext mirror;
     private final FetcherPool fetchers;
+    private final RetentionCheck retention;
 
     /** What is known about missed tombstones in one partition. */
     static final class State {
@@ -70,7 +72,8 @@ final class CompactionWatch {
         }
     }
 
-    CompactionWatch(MirrorContext mirror, FetcherPool fetchers) {
+    CompactionWatch(MirrorContext mirror, FetcherPool fetchers, RetentionCheck retention) {
+        this.retention = retention;
         this.mirror = mirror;
         this.fetchers = fetchers;
     }
@@ -129,12 +132,7 @@ final class CompactionWatch {
     }
 
     private long retentionMs(PartitionFetch part) {
-        String topic = part.id().topic();
-        String value = mirror.cluster()
-                .configs()
-                .overrides(topic)
-                .getOrDefault(RETENTION, mirror.cluster().configs().defaultValue(RETENTION));
-        return value == null ? Long.MAX_VALUE : Long.parseLong(value.trim());
+        return retention.tombstoneRetentionMs(part.id().topic());
     }
 
     private void declare(PartitionFetch part, Position at, Completeness since, Moment now) {

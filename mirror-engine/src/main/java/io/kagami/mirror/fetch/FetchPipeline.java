@@ -53,7 +53,7 @@ public final class FetchPipeline {
         this.pool = new FetcherPool(mirror, source, this::newFetcher, this::isHeld);
         this.blocked = new BlockedLogs(mirror, pool);
         this.priority = new PriorityGate(mirror, () -> partitions, pool);
-        this.compaction = new CompactionWatch(mirror, pool);
+        this.compaction = new CompactionWatch(mirror, pool, retention);
         this.starts = new LogStartFollower(mirror, retention, deletions);
         this.recreated = new RecreatedTopics(mirror);
         this.responses = new FetchResponseHandler(mirror, source, pool, compaction, starts, recreated, probe, blocked);

@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.Alignment;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.cut.CutHold;
@@ -68,6 +69,7 @@ public final class MirrorLeader implements LeaderCalls {
     private final FencedCommits commits;
     private final ForwardLeader forwards;
     private final CutLogs cutLogs;
+    private final LogMatcher matcher;
     /** The partitions whose stored state is being read, with their elected epochs. */
     private final Map<MirrorPartition, Integer> loading = new HashMap<>();
 
@@ -105,6 +107,7 @@ public final class MirrorLeader implements LeaderCalls {
         FetchPipeline fetchers = new FetchPipeline(mirror, source, budget, probe, retention, deletions);
         Alignment alignment = new Alignment(mirror, source, probe, retention, deletions, events);
         this.cutLogs = new CutLogs(mirror, partitions);
+        this.matcher = new LogMatcher(mirror, source, probe, partitions);
         this.shared = new PartitionLifecycle.Shared(
                 source,
                 fetchers,
@@ -383,6 +386,11 @@ public final class MirrorLeader implements LeaderCalls {
                         (part, reason) -> reasons.put(
                                 part.id().topic(), "partition " + part.id().partition() + ": " + reason),
                         () -> result.complete(Map.copyOf(reasons))));
+    }
+
+    @Override
+    public CompletionStage<Map<String, LogMatch>> matchLogs(List<MirrorPartition> ids) {
+        return Stages.of(result -> matcher.match(ids, result::complete));
     }
 
     /** Reads the source's metadata and the stored positions first, because the topic need not be in a mirror. */

@@ -1,6 +1,8 @@
 package io.kagami.mirror.meters;
 
+import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SourceLoss;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
@@ -39,6 +41,7 @@ public final class MirrorMeters {
     private final Counter gaps;
     private final Counter gapRecords;
     private final Map<Phase, AtomicLong> phases = new EnumMap<>(Phase.class);
+    private final Map<SourceLoss, AtomicLong> orphans = new EnumMap<>(SourceLoss.class);
     private final LagMeters lag;
     private final MirrorExecutor executor;
     private PushMeters push;
@@ -51,6 +54,7 @@ public final class MirrorMeters {
     private final AtomicLong groupsFound = new AtomicLong();
     private final AtomicLong groupsActive = new AtomicLong();
     private final AtomicLong configsHeld = new AtomicLong();
+    private final AtomicLong revertedTopics = new AtomicLong();
     private final AtomicLong writtenAfterDrain = new AtomicLong();
     private final AtomicLong cutAtMs = new AtomicLong(NO_CUT);
     private final AtomicLong cutMissing = new AtomicLong();
@@ -71,6 +75,9 @@ public final class MirrorMeters {
         meters.add(Gauge.builder("kagami.mirror.groups.active.here", groupsActive, AtomicLong::get)
                 .tags(tags)
                 .register(registry));
+        meters.add(Gauge.builder("kagami.mirror.topics.with.held.records", revertedTopics, AtomicLong::get)
+                .tags(tags)
+                .register(registry));
         meters.add(Gauge.builder("kagami.mirror.configs.held", configsHeld, AtomicLong::get)
                 .tags(tags)
                 .register(registry));
@@ -88,6 +95,12 @@ public final class MirrorMeters {
             phases.put(phase, count);
             meters.add(Gauge.builder("kagami.mirror.partitions", count, AtomicLong::get)
                     .tags(tags.and("state", phase.name()))
+                    .register(registry));
+        }
+        for (SourceLoss cause : SourceLoss.values()) {
+            orphans.put(cause, new AtomicLong());
+            meters.add(Gauge.builder("kagami.mirror.orphaned.partitions", orphans.get(cause), AtomicLong::get)
+                    .tags(tags.and("reason", cause.name()))
                     .register(registry));
         }
         this.lag = new LagMeters(registry, tags, executor);
@@ -145,6 +158,11 @@ public final class MirrorMeters {
         if (to != null) {
             phases.get(to).incrementAndGet();
         }
+    }
+
+    /** Adds to the count of partitions whose source topic is gone, if the state is of such a partition. */
+    public void countOrphan(PartitionState state, int change) {
+        SourceLoss.of(state).ifPresent(cause -> orphans.get(cause).addAndGet(change));
     }
 
     /** Registers them on the first call, so that a mirror without pushes has none. */
@@ -215,7 +233,9 @@ public final class MirrorMeters {
         return atMs == NO_CUT ? Double.NaN : (executor.elapsedMs() - atMs) / 1000.0;
     }
 
-    public void configsHeld(int changes) {
+    /** @param reverted the topics that hold records although the configs of the source no longer remove them */
+    public void configsHeld(int changes, int reverted) {
+        revertedTopics.set(reverted);
         configsHeld.set(changes);
     }
 

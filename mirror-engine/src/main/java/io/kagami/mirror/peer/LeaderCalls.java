@@ -2,6 +2,7 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.mirror.core.cut.CutPlan;
@@ -87,6 +88,9 @@ public interface LeaderCalls {
      * unless the node leads all these partitions.
      */
     CompletionStage<Map<String, String>> compareTails(List<MirrorPartition> partitions);
+
+    /** By topic, whether these partitions were copied from the topic that the source has now. Requires format version 9. */
+    CompletionStage<Map<String, LogMatch>> matchLogs(List<MirrorPartition> partitions);
 
     /**
      * Finds what mirroring into these partitions of an existing topic would truncate, and changes nothing.

@@ -3,6 +3,7 @@ package io.kagami.mirror.peer;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
+import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.mirror.core.cut.LogScan;
@@ -362,6 +363,21 @@ public final class PartitionLeaders {
                 }
             }
             then.accept(reasons);
+        });
+    }
+
+    /** See {@link LeaderCalls#matchLogs}. */
+    public void matchLogs(List<String> topics, Consumer<Map<String, LogMatch>> then) {
+        call(partitionsOf(topics), STATUS_TIMEOUT_MS + allowanceMs(), (peer, led) -> peer.matchLogs(led), responses -> {
+            Map<String, LogMatch> matches = new TreeMap<>();
+            for (Response<Map<String, LogMatch>> response : responses) {
+                response.partitions()
+                        .forEach(id -> matches.merge(
+                                id.topic(),
+                                response.failure() == null ? response.value().get(id.topic()) : LogMatch.UNKNOWN,
+                                LogMatch::and));
+            }
+            then.accept(matches);
         });
     }
 

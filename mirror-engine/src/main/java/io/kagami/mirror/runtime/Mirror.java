@@ -13,6 +13,7 @@ import io.kagami.mirror.peer.CoordinatorLink;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.peer.MirrorPeers;
+import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.Leadership;
@@ -64,7 +65,9 @@ final class Mirror implements MirrorPeers {
         this.mirror = mirror;
         this.others = others;
         this.source = new SourceCluster(mirror, client, pinned, clusterId -> onWrongCluster());
-        this.configs = new ConfigSync(mirror, source);
+        PartitionLeaders leaders = new PartitionLeaders(mirror, this);
+        source.identity().compareLogsWith(leaders::matchLogs);
+        this.configs = new ConfigSync(mirror, source, leaders);
         this.ranges = new RangeReader(mirror, source);
         this.link = new CoordinatorLink(mirror, this);
         this.events = new LeaderEvents(mirror, link, this::onMirroring);
@@ -72,7 +75,7 @@ final class Mirror implements MirrorPeers {
                 mirror,
                 source,
                 budget,
-                new RetentionGuard(mirror, configs),
+                new RetentionGuard(mirror, source, configs),
                 new DeletionReview(mirror, source, configs.sourceConfigs(), configs::holdStart),
                 events);
         this.pushes = new PushLeader(mirror, source, budget, ranges);

@@ -29,6 +29,12 @@ public final class EndOffsets {
         read(source, keys, OffsetQuery.HIGH_WATERMARK, done);
     }
 
+    /** As {@link #read}, for the log start offsets. */
+    public static void readStarts(
+            SourceCluster source, Collection<SourceKey> keys, Consumer<Map<SourceKey, End>> done) {
+        read(source, keys, OffsetQuery.LOG_START, done);
+    }
+
     /** As {@link #read}, for any ListOffsets timestamp and as a read_committed consumer: the latest offset is the last stable offset. */
     public static void readCommitted(
             SourceCluster source, Collection<SourceKey> keys, long timestamp, Consumer<Map<SourceKey, End>> done) {

@@ -73,6 +73,7 @@ public final class SourceCluster {
     private final ProbeQueue probes;
     private final OffsetLookup offsets;
     private final SourceMirrors mirrors;
+    private final SourceIdentity identity;
     private final Batcher<Lookup> lookups;
 
     private boolean reliableEpochs = true;
@@ -111,6 +112,7 @@ public final class SourceCluster {
         this.probes = new ProbeQueue(mirror, this);
         this.offsets = new OffsetLookup(mirror, this);
         this.mirrors = new SourceMirrors(mirror, this);
+        this.identity = new SourceIdentity(mirror, this);
         this.lookups = Batcher.paced(mirror.executor(), () -> SHARED_METADATA_INTERVAL_MS, this::lookUp);
         this.onWrongCluster = onWrongCluster;
     }
@@ -433,6 +435,10 @@ public final class SourceCluster {
             shares = new SourceShares(mirror, new TargetClient(new Flow(mirror.executor()), this));
         }
         return shares;
+    }
+
+    public SourceIdentity identity() {
+        return identity;
     }
 
     public SourceMirrors mirrors() {

@@ -92,6 +92,7 @@ public final class SourceConfigs {
     public void read(List<String> topics, Consumer<Found> done) {
         Found found = new Found(new TreeMap<>(), new ArrayList<>());
         Set<Problem> failures = new LinkedHashSet<>();
+        Map<String, LastRead> changed = new TreeMap<>();
         source.driver()
                 .toAnyBroker(
                         topics,
@@ -100,18 +101,34 @@ public final class SourceConfigs {
                                 batch -> batch.send(ConfigCalls.describe(ConfigCalls.TOPIC, batch.keys(), null)),
                                 batch -> batch.forEach((topic, result) -> {
                                     if (result.failure() == null) {
-                                        accept(topic, result, found);
+                                        accept(topic, result, found, changed);
                                     } else {
                                         failures.add(unreadable(result.isOmitted() ? topic : null, result.reason()));
                                     }
                                 }),
                                 () -> {
                                     found.problems().addAll(failures);
-                                    done.accept(found);
+                                    confirm(changed, found, done);
                                 }));
     }
 
-    private void accept(String topic, Result<List<ConfigEntry>> result, Found found) {
+    /** Changed configs may be those of a recreated topic. */
+    private void confirm(Map<String, LastRead> changed, Found found, Consumer<Found> done) {
+        source.identity().confirm(changed.keySet(), doubts -> {
+            doubts.forEach((topic, doubt) -> {
+                changed.remove(topic);
+                found.configs().remove(topic);
+                found.problems()
+                        .add(new Problem(
+                                topic, unreadable(topic, doubt.reason()).text(), doubt.gone()));
+            });
+            changed.forEach((topic, read) ->
+                    results.merge(topic, read, (other, same) -> other.atMs() > read.atMs() ? other : read));
+            done.accept(found);
+        });
+    }
+
+    private void accept(String topic, Result<List<ConfigEntry>> result, Found found, Map<String, LastRead> changed) {
         Errors error = result.error();
         source.faults().onResponse(AclOperation.DESCRIBE_CONFIGS, topic, result.errorCode());
         long nowMs = mirror.executor().elapsedMs();
@@ -121,7 +138,8 @@ public final class SourceConfigs {
             EffectiveConfigs configs = read.equals(previous) ? previous : read;
             previous = configs;
             found.configs().put(topic, configs);
-            results.put(topic, new LastRead(Optional.of(configs), StartOffsets.of(values), false, nowMs));
+            LastRead now = new LastRead(Optional.of(configs), StartOffsets.of(values), false, nowMs);
+            (now.configs().equals(last(topic)) ? results : changed).put(topic, now);
         } else {
             found.problems()
                     .add(new Problem(

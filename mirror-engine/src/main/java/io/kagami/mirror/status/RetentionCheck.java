@@ -1,6 +1,7 @@
 package io.kagami.mirror.status;
 
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.HeldRecords;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -29,6 +30,12 @@ public interface RetentionCheck {
      */
     void check(String topic, BooleanSupplier wanted, Consumer<Verdict> then);
 
-    /** The topic's configs as a restore leaves them. They are the current ones if the source denies reading its own. */
-    void restoredConfigs(String topic, Consumer<DestinationConfigs> then, Consumer<String> failed);
+    /** The shorter {@code delete.retention.ms} of the two clusters. They differ while a change is held. */
+    long tombstoneRetentionMs(String topic);
+
+    /** @param configs the current ones if the source denies reading its own */
+    record Restored(DestinationConfigs configs, HeldRecords kept) {}
+
+    /** Reads the source's configs, and finds how a restore leaves the topic. */
+    void afterRestore(String topic, Consumer<Restored> then, Consumer<String> failed);
 }

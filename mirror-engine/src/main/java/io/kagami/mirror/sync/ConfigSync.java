@@ -3,17 +3,17 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.config.ConfigRules.Action;
-import io.kagami.mirror.core.config.ConfigRules.Change;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.EffectiveConfigs;
+import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.meters.MirrorMeters;
+import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
 import io.kagami.mirror.source.SourceConfigs.Problem;
-import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.Findings;
 import io.kagami.mirror.sync.SyncTimer.Done;
 import io.kagami.mirror.sync.SyncTimer.Outcome;
@@ -30,6 +30,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -50,10 +51,10 @@ public final class ConfigSync {
     /** Up to this many topics, an early round reads them all. */
     private static final int FEW_TOPICS = 20;
 
-    static final String HELD = "CONFIG_HELD";
+    private static final String HELD = "CONFIG_HELD";
 
     private final MirrorContext mirror;
-    private final SourceCluster source;
+
     private final SourceConfigs configs;
     private final SyncTimer timer;
     /** Of the last round, by topic; the key is empty for those that concern all. */
@@ -69,14 +70,17 @@ public final class ConfigSync {
             boolean denied,
             boolean active,
             boolean restoring,
-            boolean startHeld) {}
+            HeldRecords marked) {}
 
-    private record Comparison(Map<String, String> overrides, EffectiveConfigs source, boolean accept) {}
+    private record Comparison(
+            Map<String, String> overrides, EffectiveConfigs source, boolean restoring, boolean accept) {}
 
     /** @param cleaning the values by which the topic may be cleaned, if it may */
-    private record Assessment(Optional<Map<String, String>> cleaning, int held) {}
-    /** Topics whose held changes an operator has accepted; taken by the next round. */
-    private final Set<String> accepted = new HashSet<>();
+    private record Assessment(Optional<Map<String, String>> cleaning, int held, HeldRecords reverted) {}
+    /** The topics whose holds the next round ends, with the source's configs that the operator has accepted. */
+    private final Map<String, Optional<EffectiveConfigs>> accepted = new HashMap<>();
+    /** The topics whose restore is ready for its configs; taken by the next round. */
+    private final Set<String> restored = new HashSet<>();
     /** Topics whose log start is held; a round stores that as a marker. */
     private final Set<String> heldStarts = new HashSet<>();
     /** By topic, the retention and compaction configs that were last compared with the source's. */
@@ -85,9 +89,12 @@ public final class ConfigSync {
     /** Only the coordinator changes configs. The other nodes read the source's to decide what they may delete from their own logs. */
     private boolean coordinating;
 
-    public ConfigSync(MirrorContext mirror, SourceCluster source) {
+    private final HoldReview review;
+
+    public ConfigSync(MirrorContext mirror, SourceCluster source, PartitionLeaders leaders) {
+        this.review = new HoldReview(mirror, source, leaders);
         this.mirror = mirror;
-        this.source = source;
+
         this.configs = new SourceConfigs(mirror, source);
         this.timer = new SyncTimer(
                 mirror, MirrorMeters.CONFIGS, () -> mirror.options().refreshIntervalMs(), this::round);
@@ -97,6 +104,9 @@ public final class ConfigSync {
         coordinating = wanted;
         rereadAll();
         cleaningValues.clear();
+        accepted.clear();
+        restored.clear();
+        review.clear();
     }
 
     /** The next round covers all topics, even if it is an early one. */
@@ -121,9 +131,49 @@ public final class ConfigSync {
         return configs;
     }
 
-    /** The next round applies what is held for these topics. */
+    /** The next round applies what is held for these topics, unless the source's configs have changed again by then. */
     void accept(Collection<String> topics) {
-        accepted.addAll(topics);
+        topics.forEach(topic -> accepted.put(topic, configs.last(topic)));
+    }
+
+    /** The next round undoes what clients have changed in these topics since their failover. It ends no hold. */
+    void restore(Collection<String> topics) {
+        restored.addAll(topics);
+    }
+
+    /** The topic's configs after a restore, by the last read of the source's. */
+    DestinationConfigs afterRestore(String topic) {
+        DestinationConfigs destination = destination(topic);
+        return configs.last(topic)
+                .filter(last -> !configs.isDenied(topic))
+                .map(last -> destination.baseline(true).synced(last, acceptsAll()))
+                .orElse(destination);
+    }
+
+    /** What the topic's markers and held changes protect, by the last read of the source's configs. */
+    HeldRecords held(String topic, boolean restoring) {
+        return marked(topic).plus(heldByChanges(destination(topic).baseline(restoring), configs.last(topic)));
+    }
+
+    private HeldRecords heldByChanges(DestinationConfigs baseline, Optional<EffectiveConfigs> read) {
+        return read.filter(any -> !acceptsAll()).map(baseline::heldBy).orElse(HeldRecords.NONE);
+    }
+
+    private HeldRecords marked(String topic) {
+        return acceptsAll()
+                ? HeldRecords.NONE
+                : HeldRecords.marked(destination(topic)).plus(new HeldRecords(heldStarts.contains(topic), false));
+    }
+
+    /** The holds that have outlasted the change that began them. */
+    private HeldRecords reverted(Inputs inputs) {
+        return inputs.marked().any()
+                ? inputs.marked().minus(heldByChanges(baseline(inputs), inputs.source()))
+                : HeldRecords.NONE;
+    }
+
+    private DestinationConfigs baseline(Inputs inputs) {
+        return mirror.destinationConfigs(inputs.overrides()).baseline(inputs.restoring());
     }
 
     /** What the last round could not do for these topics. */
@@ -157,11 +207,12 @@ public final class ConfigSync {
         Function<String, Notice> held = change -> active
                 ? StatusCode.CONFIG_HELD.of(mirror.name(), topic, change)
                 : StatusCode.CONFIG_NOT_APPLIED.of(change);
-        inputs.source()
-                .ifPresent(last ->
-                        differences.addAll(destination.differences(last, inputs.restoring() || acceptsAll(), held)));
-        if (inputs.startHeld()) {
-            differences.add(held.apply("the deletion of records that the source removed after a retention change"));
+        inputs.source().ifPresent(last -> differences.addAll(baseline(inputs).differences(last, acceptsAll(), held)));
+        HeldRecords reverted = reverted(inputs);
+        if (reverted.any()) {
+            differences.add(held.apply(
+                            "the removal of records that the source may have " + reverted.participle() + " by mistake")
+                    .with("records", reverted.participle()));
         }
         return differences.stream().map(notice -> notice.map(Printable::text)).toList();
     }
@@ -194,28 +245,20 @@ public final class ConfigSync {
                 configs.isDenied(topic),
                 isActive(topic),
                 mirror.isRestoring(topic),
-                isStartHeld(topic));
+                marked(topic));
     }
 
-    /** How many changes of the topic wait for the operator. A held log start counts if no config is held. */
-    int heldCount(String topic) {
-        return heldCount(inputs(topic));
-    }
-
+    /** How many changes of the topic wait for the operator. Held records count as one if no config is held. */
     private int heldCount(Inputs inputs) {
         long held = inputs.source().stream()
-                .flatMap(
-                        last -> mirror
-                                .destinationConfigs(inputs.overrides())
-                                .changes(last, inputs.restoring() || acceptsAll())
-                                .stream())
+                .flatMap(last -> baseline(inputs).changes(last, acceptsAll()).stream())
                 .filter(change -> change.action() == Action.HELD)
                 .count();
-        return Math.max((int) held, inputs.startHeld() ? 1 : 0);
+        return Math.max((int) held, inputs.marked().any() ? 1 : 0);
     }
 
     boolean isStartHeld(String topic) {
-        return !acceptsAll() && (heldStarts.contains(topic) || RetentionRules.isStartHeld(destination(topic)));
+        return marked(topic).deleted();
     }
 
     /** The topic keeps what the source deletes until an operator accepts, even if the source reverts its change. */
@@ -250,22 +293,17 @@ public final class ConfigSync {
                 .isPresent();
     }
 
-    /** DescribeConfigs goes by name, so its result may belong to a newer topic, whose cleanup policy must not apply to this copy. */
-    private boolean isRecreated(String topic) {
-        return mirror.cluster()
-                .topic(topic)
-                .filter(local -> !source.same(new SourceKey(topic, local.sourceTopicId(), 0)))
-                .isPresent();
-    }
-
     private void round(Done done) {
         Set<LocalTopic> all = new HashSet<>(mirror.cluster().topicsOf(mirror.name()));
         Set<String> names = new TreeSet<>();
         all.forEach(topic -> names.add(topic.name()));
         configs.retain(names);
+        // A hold is stored even if its topic has just stopped.
+        heldStarts.removeIf(topic ->
+                !names.contains(topic) || (!isActive(topic) && RetentionRules.isStartHeld(destination(topic))));
         names.removeIf(topic -> !isActive(topic));
-        accepted.retainAll(names);
-        heldStarts.retainAll(names);
+        accepted.keySet().retainAll(names);
+        restored.retainAll(names);
         cleaningValues.keySet().retainAll(names);
         List<String> active = List.copyOf(names);
         if (names.size() > FEW_TOPICS && !seen.isEmpty() && timer.tryPartial()) {
@@ -285,7 +323,7 @@ public final class ConfigSync {
         /** Most topics of a large mirror have the same inputs, and so the same results. */
         private final Map<List<Map<String, String>>, Map<String, String>> pinsByInputs = new HashMap<>();
 
-        private final Map<Comparison, List<Change>> changesByInputs = new HashMap<>();
+        private final Map<Comparison, Map<String, String>> changesByInputs = new HashMap<>();
 
         Round(List<String> topics, List<String> toRead, Done done) {
             this.toRead = toRead;
@@ -295,16 +333,51 @@ public final class ConfigSync {
 
         /** Protections are stored first, because they must not wait for a source that is down. */
         void begin() {
-            alterEach(topics, this::protections, () -> {
-                // From now on the marker holds the log start, so that the coordinator can release it.
-                heldStarts.removeIf(topic -> !coordinating && RetentionRules.isStartHeld(destination(topic)));
-                configs.read(toRead, this::onRead);
-            });
+            alterEach(
+                    Stream.concat(topics.stream(), heldStarts.stream())
+                            .distinct()
+                            .toList(),
+                    this::protections,
+                    () -> {
+                        // From now on the marker holds the log start, so that the coordinator can release it.
+                        heldStarts.removeIf(topic -> !coordinating && RetentionRules.isStartHeld(destination(topic)));
+                        configs.read(toRead, this::onRead);
+                    });
         }
 
         private void onRead(SourceConfigs.Found found) {
             troubles.addAll(found.problems());
-            alterEach(toRead, topic -> decide(topic, found.configs().get(topic)), this::end);
+            alterEach(toRead, topic -> decide(topic, found.configs().get(topic)), () -> endEmptyHolds(found));
+        }
+
+        private void endEmptyHolds(SourceConfigs.Found found) {
+            heldStarts.removeAll(released);
+            released.clear();
+            Map<String, HeldRecords> reverted = new TreeMap<>();
+            if (coordinating) {
+                toRead.stream()
+                        .filter(topic -> found.configs().containsKey(topic) || configs.isDenied(topic))
+                        .forEach(topic -> reverted.put(topic, reverted(inputs(topic))));
+            }
+            review.findEmpty(
+                    reverted,
+                    empty -> alterEach(
+                            List.copyOf(empty.keySet()),
+                            topic -> coordinating && isActive(topic) ? release(topic, empty.get(topic)) : Map.of(),
+                            this::end));
+        }
+
+        private Map<String, String> release(String topic, HeldRecords records) {
+            Map<String, String> changes = new HashMap<>();
+            if (records.deleted()) {
+                released.add(topic);
+                changes.put(RetentionRules.START_HELD, null);
+            }
+            if (records.compacted()) {
+                changes.put(RetentionRules.COMPACTION_HELD, null);
+            }
+            changes.keySet().retainAll(destination(topic).overrides().keySet());
+            return changes;
         }
 
         private void alterEach(List<String> names, Function<String, Map<String, String>> plan, Runnable then) {
@@ -312,7 +385,7 @@ public final class ConfigSync {
                     names,
                     CHANGES_IN_FLIGHT,
                     (topic, next) -> {
-                        Map<String, String> changes = isActive(topic) ? plan.apply(topic) : Map.of();
+                        Map<String, String> changes = plan.apply(topic);
                         if (changes.isEmpty()) {
                             next.run();
                         } else {
@@ -324,9 +397,12 @@ public final class ConfigSync {
 
         private Map<String, String> protections(String topic) {
             DestinationConfigs destination = destination(topic);
-            Map<String, String> changes = new HashMap<>(pinsByInputs.computeIfAbsent(
-                    List.of(destination.overrides(), cleaningValues.getOrDefault(topic, Map.of())),
-                    inputs -> pins(topic)));
+            Map<String, String> changes = new HashMap<>(
+                    !isActive(topic)
+                            ? Map.of()
+                            : pinsByInputs.computeIfAbsent(
+                                    List.of(destination.overrides(), cleaningValues.getOrDefault(topic, Map.of())),
+                                    inputs -> pins(topic)));
             if (heldStarts.contains(topic) && !RetentionRules.isStartHeld(destination)) {
                 changes.put(RetentionRules.START_HELD, "true");
             }
@@ -335,40 +411,64 @@ public final class ConfigSync {
 
         /** @param read null if this round could not read the topic */
         private Map<String, String> decide(String topic, EffectiveConfigs read) {
-            if (!coordinating) {
+            if (!coordinating || !isActive(topic) || (read == null && !configs.isDenied(topic))) {
                 return Map.of();
             }
             DestinationConfigs destination = destination(topic);
-            if (read == null) {
-                boolean unknown = configs.isDenied(topic) && configs.last(topic).isEmpty();
-                return unknown ? RetentionRules.placeholders(destination) : Map.of();
-            }
-            // Until its logs are aligned, a restore needs the cleanup policy under which they were written.
-            if (isRecreated(topic) || (mirror.isRestoring(topic) && !accepted.contains(topic))) {
-                return Map.of();
-            }
-            boolean accept = accepted.remove(topic) || acceptsAll();
+            boolean byOperator = configs.last(topic).equals(accepted.remove(topic));
+            boolean accept = byOperator || acceptsAll();
+            boolean restoring = mirror.isRestoring(topic);
             Map<String, String> changes = new HashMap<>();
-            Comparison inputs = new Comparison(destination.overrides(), read, accept);
-            for (Change change : changesByInputs.computeIfAbsent(inputs, key -> destination.changes(read, accept))) {
-                String key = change.key();
-                if (change.action() == Action.APPLY) {
-                    changes.put(key, change.value());
-                } else if (change.action() == Action.HELD
-                        && !destination.overrides().containsKey(key)) {
-                    // A held value must not depend on a broker default, which a restart can change.
-                    changes.put(key, destination.value(key));
-                }
+            if (read == null) {
+                changes.putAll(configs.last(topic).isEmpty() ? placeholders(destination) : Map.of());
+            } else if (!restoring || restored.remove(topic) || byOperator) {
+                changes.putAll(changesByInputs.computeIfAbsent(
+                        new Comparison(destination.overrides(), read, restoring, accept), this::changes));
+            } else if (!accept) {
+                // Until its logs are aligned, a restore needs the cleanup policy under which they were written.
+                changes.putAll(markers(destination.baseline(true), read));
             }
-            changes.put(RetentionRules.PLACEHOLDERS, null);
             if (accept) {
-                released.add(topic);
-                changes.put(RetentionRules.START_HELD, null);
+                changes.putAll(release(topic, new HeldRecords(true, true)));
             }
-            changes.entrySet()
-                    .removeIf(each ->
-                            each.getValue() == null && !destination.overrides().containsKey(each.getKey()));
             return changes;
+        }
+
+        private Map<String, String> placeholders(DestinationConfigs destination) {
+            Map<String, String> changes = new HashMap<>(RetentionRules.placeholders(destination));
+            if (!changes.isEmpty()
+                    && mirror.cluster().hasFormat9()
+                    && !destination.overrides().containsKey(RetentionRules.ACCEPTED)) {
+                changes.put(RetentionRules.ACCEPTED, RetentionRules.encodeAccepted(destination::value));
+            }
+            return changes;
+        }
+
+        private Map<String, String> changes(Comparison inputs) {
+            DestinationConfigs destination = mirror.destinationConfigs(inputs.overrides());
+            DestinationConfigs baseline = destination.baseline(inputs.restoring());
+            Map<String, String> wanted = new HashMap<>(
+                    baseline.synced(inputs.source(), inputs.accept()).overrides());
+            wanted.remove(RetentionRules.PLACEHOLDERS);
+            if (inputs.accept() || !baseline.heldBy(inputs.source()).any()) {
+                wanted.remove(RetentionRules.ACCEPTED);
+            } else {
+                wanted.putAll(markers(destination.baseline(true), inputs.source()));
+            }
+            return destination.changesTo(wanted);
+        }
+
+        /** The source can remove records and revert its change before the next read, so a held change is marked at once. */
+        private Map<String, String> markers(DestinationConfigs baseline, EffectiveConfigs read) {
+            HeldRecords unmarked = baseline.heldBy(read).minus(HeldRecords.marked(baseline));
+            Map<String, String> markers = new HashMap<>();
+            if (unmarked.deleted()) {
+                markers.put(RetentionRules.START_HELD, "true");
+            }
+            if (unmarked.compacted() && mirror.cluster().hasFormat9()) {
+                markers.put(RetentionRules.COMPACTION_HELD, "true");
+            }
+            return markers;
         }
 
         private void alter(String topic, Map<String, String> changes, Runnable then) {
@@ -409,7 +509,7 @@ public final class ConfigSync {
             DestinationConfigs destination = mirror.destinationConfigs(inputs.overrides());
             boolean allowed = inputs.source()
                     .filter(last -> !inputs.denied())
-                    .map(last -> RetentionRules.mayClean(destination.changes(last, false))
+                    .map(last -> RetentionRules.mayClean(destination, last)
                             && !RetentionRules.defaultRemovesMore(destination, last))
                     .orElseGet(() -> RetentionRules.hasOwnRetention(destination)
                             && (inputs.denied()
@@ -418,7 +518,8 @@ public final class ConfigSync {
                     allowed && !inputs.restoring()
                             ? Optional.of(RetentionRules.cleaningValues(destination))
                             : Optional.empty(),
-                    heldCount(inputs));
+                    heldCount(inputs),
+                    reverted(inputs));
         }
 
         private void gateCleaning(String topic, Assessment assessment) {
@@ -436,6 +537,7 @@ public final class ConfigSync {
         private void end() {
             heldStarts.removeAll(released);
             int held = 0;
+            int reverted = 0;
             Map<Inputs, Assessment> known = new HashMap<>();
             List<String> heldFirst = new ArrayList<>();
             List<String> others = new ArrayList<>();
@@ -445,12 +547,13 @@ public final class ConfigSync {
                     gateCleaning(topic, assessment);
                     int count = assessment.held();
                     held += count;
+                    reverted += assessment.reverted().any() ? 1 : 0;
                     (count > 0 ? heldFirst : others).add(topic);
                 }
             }
             heldFirst.addAll(others);
             List<Notice> notes = differences(heldFirst, NOTES_MAX);
-            mirror.meters().configsHeld(held);
+            mirror.meters().configsHeld(held, reverted);
             problems = troubles.stream().collect(Collectors.groupingBy(each -> Optional.ofNullable(each.topic())));
             // A deleted topic does not fail the sync of the others.
             troubles.removeIf(Problem::absent);
@@ -467,5 +570,11 @@ public final class ConfigSync {
                                     : "");
             done.with(error == null && held > 0 ? new Outcome(HELD, null, notes) : Outcome.of(error, notes));
         }
+    }
+
+    /** The config differences while anything is held, also if the round has failed. */
+    List<Notice> heldNotices() {
+        List<Notice> notes = timer.last().notes();
+        return notes.stream().anyMatch(note -> note.is(StatusCode.CONFIG_HELD)) ? notes : List.of();
     }
 }

@@ -3,8 +3,9 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.HeldRecords;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -16,10 +17,12 @@ import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -120,17 +123,30 @@ public final class FailoverChanges {
     public List<String> configs(String topic, boolean restores) {
         DestinationConfigs destination =
                 mirror.destinationConfigs(mirror.cluster().configs().overrides(topic));
-        return configs.sourceConfigs().last(topic).stream()
-                .flatMap(source ->
-                        destination
-                                .changes(
-                                        source,
-                                        restores || mirror.config().syncs().destructiveConfigs())
-                                .stream())
-                .filter(change -> change.action() == (restores ? ConfigRules.Action.APPLY : ConfigRules.Action.HELD))
-                .map(change -> Printable.text(change.key() + " from " + destination.value(change.key()) + " to "
-                        + (change.value() == null ? destination.defaults().apply(change.key()) : change.value())))
+        DestinationConfigs after = restores
+                ? configs.afterRestore(topic)
+                : configs.sourceConfigs()
+                        .last(topic)
+                        .map(source -> destination.synced(source, true))
+                        .orElse(destination);
+        DestinationConfigs before = restores
+                ? destination
+                : configs.sourceConfigs()
+                        .last(topic)
+                        .map(source -> destination.synced(
+                                source, mirror.config().syncs().destructiveConfigs()))
+                        .orElse(destination);
+        return before.changesTo(after.overrides()).keySet().stream()
+                .filter(key ->
+                        !RetentionRules.MARKERS.contains(key) && !Objects.equals(before.value(key), after.value(key)))
+                .map(key -> Printable.text(key + " from " + before.value(key) + " to " + after.value(key)))
                 .toList();
+    }
+
+    /** Names the holds that outlast a restore. */
+    public List<Notice> holds(String topic) {
+        HeldRecords held = configs.held(topic, true);
+        return held.any() ? List.of(StatusCode.RESTORE_KEEPS_HELD.of(held.participle())) : List.of();
     }
 
     /** The configs that differ from the source's, such as those that are excluded from the sync. */
@@ -139,13 +155,13 @@ public final class FailoverChanges {
     }
 
     /**
-     * Gives topics that are being restored the source's configs and group offsets, durably.
+     * Gives topics that are being restored the source's group offsets and its configs, except held ones, durably.
      *
      * @param done gets a reason for each topic that needs another attempt
      */
     public void undo(List<String> topics, Consumer<Map<String, String>> done) {
         Map<String, String> problems = new TreeMap<>();
-        configs.accept(topics);
+        configs.restore(topics);
         configs.timer().now(() -> {
             // A mirror may run without the right to read configs. The result of the restore names that.
             topics.stream()

@@ -25,6 +25,7 @@ import io.kagami.mirror.source.SourceConnections;
 import io.kagami.mirror.source.SourceFaults;
 import io.kagami.mirror.source.SourceGroups;
 import io.kagami.mirror.source.SourceGroups.Offsets;
+import io.kagami.mirror.source.SourceIdentity;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.LogStatus;
@@ -327,6 +328,8 @@ final class GroupSync {
         private final GroupProblems problems = new GroupProblems();
         private final Set<String> denied = new TreeSet<>();
         private final Set<String> skipped = new HashSet<>();
+        /** The topics that may have been deleted or recreated on the source. */
+        private final Set<String> unconfirmed = new HashSet<>();
         /** The long group IDs that are stored or were admitted in this round. */
         private final Set<String> longIds = new HashSet<>();
 
@@ -469,32 +472,39 @@ final class GroupSync {
         }
 
         private void onOffsets(Map<String, Offsets> groups, long requestedAtMs, Runnable next) {
-            Set<String> omitted = new TreeSet<>();
-            groups.forEach((group, offsets) -> known.getOrDefault(group, List.of()).stream()
-                    .filter(at -> !offsets.has(at))
-                    .forEach(at -> omitted.add(at.topic())));
-            findHidden(omitted, hidden -> sync(groups, hidden, requestedAtMs, next));
+            Set<String> changed = new TreeSet<>();
+            groups.forEach((group, offsets) -> {
+                known.getOrDefault(group, List.of()).stream()
+                        .filter(at -> !offsets.has(at))
+                        .forEach(at -> changed.add(at.topic()));
+                offsets.committed().forEach((at, value) -> {
+                    SyncedOffset last = synced.get(key(group, at));
+                    if (last == null
+                            || last.state() == State.GONE
+                            || last.sourceOffset() != value.offset()
+                            || ShareState.isIn(value.metadata())) {
+                        changed.add(at.topic());
+                    }
+                });
+            });
+            // A new offset may be that of a recreated topic. OffsetFetch also omits deleted and denied topics.
+            source.identity().confirm(changed, doubts -> {
+                doubts.forEach(this::onDoubt);
+                sync(groups, doubts.keySet(), requestedAtMs, next);
+            });
         }
 
-        /** OffsetFetch silently omits topics that the principal may not describe, so an absent offset alone does not prove a deletion. */
-        private void findHidden(Set<String> omitted, Consumer<Set<String>> then) {
-            if (omitted.isEmpty()) {
-                then.accept(omitted);
-                return;
+        /** The topic keeps its synced offsets, and this round expires none of them. */
+        private void onDoubt(String topic, SourceIdentity.Doubt doubt) {
+            unconfirmed.add(topic);
+            String offsets = "the offsets for topic " + topic;
+            if (source.faults().isDenied(AclOperation.DESCRIBE, topic)) {
+                problems.failed(topic, offsets + " cannot be read without a DESCRIBE ACL on it");
+            } else if (doubt.gone()) {
+                problems.postponed(topic, offsets + " are kept, because " + doubt.reason());
+            } else {
+                problems.failed(topic, offsets + " were not synced: " + doubt.reason());
             }
-            source.metadata(
-                    omitted,
-                    metadata -> {
-                        omitted.removeIf(topic -> !source.faults().isDenied(AclOperation.DESCRIBE, topic));
-                        omitted.forEach(topic -> problems.failed(
-                                topic,
-                                "the offsets for topic " + topic + " cannot be read without a DESCRIBE ACL on it"));
-                        then.accept(omitted);
-                    },
-                    failure -> {
-                        problems.failed(Texts.reason(failure));
-                        then.accept(omitted);
-                    });
         }
 
         private void sync(Map<String, Offsets> groups, Set<String> hidden, long requestedAtMs, Runnable next) {
@@ -507,6 +517,9 @@ final class GroupSync {
                 }
                 offsets.errors().forEach((at, error) -> onError(group, at, error));
                 offsets.committed().forEach((at, value) -> {
+                    if (hidden.contains(at.topic())) {
+                        return;
+                    }
                     items.add(new Item(key(group, at), at, value));
                     coverage.onRead(key(group, at), value);
                     if (offsets.shares().containsKey(at)) {
@@ -822,7 +835,9 @@ final class GroupSync {
                 return;
             }
             Map<At, Position> logs = new HashMap<>(logsAtStart);
-            logs.keySet().removeIf(at -> source.faults().isDenied(AclOperation.DESCRIBE, at.topic()));
+            logs.keySet()
+                    .removeIf(at -> unconfirmed.contains(at.topic())
+                            || source.faults().isDenied(AclOperation.DESCRIBE, at.topic()));
             Set<String> unsettled = new HashSet<>(appeared);
             unsettled.addAll(denied);
             expiry.checkIfDue(

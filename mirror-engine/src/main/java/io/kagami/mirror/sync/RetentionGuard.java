@@ -3,7 +3,9 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.RetentionCheck;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,13 +23,15 @@ public final class RetentionGuard implements RetentionCheck {
     private record Check(String topic, BooleanSupplier wanted, Consumer<Verdict> then) {}
 
     private final MirrorContext mirror;
+    private final SourceCluster source;
     private final ConfigSync sync;
     /** Bounded by the partitions: each waits for its verdict before it checks again. */
     private final List<Check> waiting = new ArrayList<>();
 
     private boolean busy;
 
-    public RetentionGuard(MirrorContext mirror, ConfigSync sync) {
+    public RetentionGuard(MirrorContext mirror, SourceCluster source, ConfigSync sync) {
+        this.source = source;
         this.mirror = mirror;
         this.sync = sync;
     }
@@ -44,7 +48,7 @@ public final class RetentionGuard implements RetentionCheck {
 
     @Override
     public void check(String topic, BooleanSupplier wanted, Consumer<Verdict> then) {
-        if (keeps(topic) || mirror.config().syncs().destructiveConfigs()) {
+        if (keeps(topic)) {
             then.accept(verdict(topic, true));
             return;
         }
@@ -56,12 +60,23 @@ public final class RetentionGuard implements RetentionCheck {
     }
 
     @Override
-    public void restoredConfigs(String topic, Consumer<DestinationConfigs> then, Consumer<String> failed) {
+    public long tombstoneRetentionMs(String topic) {
+        String key = "delete.retention.ms";
+        long own = Long.parseLong(destination(topic).value(key));
+        return sync.sourceConfigs()
+                .last(topic)
+                .map(configs -> configs.values().get(key))
+                .filter(value -> value.matches("\\d{1,18}"))
+                .map(value -> Math.min(own, Long.parseLong(value)))
+                .orElse(own);
+    }
+
+    @Override
+    public void afterRestore(String topic, Consumer<Restored> then, Consumer<String> failed) {
         sync.sourceConfigs().read(List.of(topic), found -> {
-            if (found.problems().isEmpty()) {
-                then.accept(destination(topic).synced(found.configs().get(topic), true));
-            } else if (sync.sourceConfigs().isDenied(topic)) {
-                then.accept(destination(topic));
+            if (found.problems().isEmpty() || sync.sourceConfigs().isDenied(topic)) {
+                then.accept(new Restored(
+                        sync.afterRestore(topic), sync.held(topic, true).plus(new HeldRecords(keeps(topic), false))));
             } else {
                 failed.accept(found.problems().get(0).text());
             }
@@ -80,13 +95,19 @@ public final class RetentionGuard implements RetentionCheck {
                 .map(Check::topic)
                 .distinct()
                 .toList();
-        sync.sourceConfigs().read(topics, found -> {
-            for (Check check : batch) {
-                boolean fresh = found.configs().containsKey(check.topic());
-                check.then().accept(check.wanted().getAsBoolean() ? verdict(check.topic(), fresh) : Verdict.UNKNOWN);
-            }
-            mirror.executor().after(found.problems().isEmpty() ? READ_PAUSE_MS : RETRY_MS, this::read);
-        });
+        boolean acceptsAll = mirror.config().syncs().destructiveConfigs();
+        sync.sourceConfigs().read(acceptsAll ? List.of() : topics, found -> source.identity()
+                .confirm(topics, doubts -> {
+                    for (Check check : batch) {
+                        boolean fresh = acceptsAll || found.configs().containsKey(check.topic());
+                        boolean valid = check.wanted().getAsBoolean() && !doubts.containsKey(check.topic());
+                        check.then().accept(valid ? verdict(check.topic(), fresh) : Verdict.UNKNOWN);
+                    }
+                    mirror.executor()
+                            .after(
+                                    found.problems().isEmpty() && doubts.isEmpty() ? READ_PAUSE_MS : RETRY_MS,
+                                    this::read);
+                }));
     }
 
     private Verdict verdict(String topic, boolean fresh) {
@@ -94,7 +115,7 @@ public final class RetentionGuard implements RetentionCheck {
         if (RetentionRules.hasOwnRetention(destination)) {
             return Verdict.OWN_RETENTION;
         }
-        if (sync.heldCount(topic) > 0) {
+        if (sync.held(topic, mirror.isRestoring(topic)).deleted()) {
             sync.holdStart(topic);
             return Verdict.HELD;
         }

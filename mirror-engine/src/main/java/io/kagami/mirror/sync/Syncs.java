@@ -384,7 +384,7 @@ public final class Syncs {
 
     /** Describes config changes that are held until an operator accepts them. */
     public List<Notice> held() {
-        return configs.last().state().equals(ConfigSync.HELD) ? configs.last().notes() : List.of();
+        return configSync.heldNotices();
     }
 
     public List<MirrorSync> report() {

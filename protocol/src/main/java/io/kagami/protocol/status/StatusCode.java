@@ -509,6 +509,9 @@ public enum StatusCode {
     RESTORE_CREATES("the topic is missing on the destination, and is copied in the background"),
     RESTORE_TRUNCATES("{offsets} offsets that the source does not have are {action}: {ranges}"),
     RESTORE_RECOPIES("partition {partitions} is copied again, because {reason}"),
+    RESTORE_KEEPS_HELD("held changes stay held, and records that the source has {removed} are kept"),
+    RESTORE_SKIPS_RECOPY(
+            "partition {partitions} may differ from the source, but is not copied again, because that would remove held records"),
     RESTORE_RESETS_OFFSETS("these groups get the source's offsets: {groups}"),
     RESTORE_DELETES_OFFSETS("these groups lose the offsets that the source does not have: {groups}"),
     RESTORE_SKIPS_GROUPS("these groups have members on the destination, so their offsets are not reset: {groups}"),

@@ -22,6 +22,7 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
@@ -204,9 +205,22 @@ final class AlterConfigsHandler {
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);
         }
+        rememberAccepted(topic, changes);
         return cluster.propose(new TopicConfigChanged(topic.id(), changes))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
+    }
+
+    /** Remembers the synced retention and compaction of a stopped topic, so that a restore undoes only a client's change. */
+    private void rememberAccepted(TopicImage topic, Map<String, String> changes) {
+        if (topic.mirror() != null
+                && !topic.mirrored()
+                && cluster.image().brokers().hasFormat9()
+                && !topic.configs().containsKey(RetentionRules.ACCEPTED)
+                && changes.keySet().stream().anyMatch(RetentionRules.CLEANING_KEYS::contains)) {
+            TopicKeys current = new TopicKeys(topic.configs(), TopicDefaults.of(cluster, options));
+            changes.put(RetentionRules.ACCEPTED, RetentionRules.encodeAccepted(current::value));
+        }
     }
 
     /** While a topic is mirrored its settings are the source's, but for those that the mirror never takes from there. */
@@ -266,12 +280,14 @@ final class AlterConfigsHandler {
                         .toList());
     }
 
-    /** What is not in the request is an override no more. */
+    /** Removes the overrides that the request omits, except the markers that protect held records. */
     private static Optional<Refusal> replacement(
             Collection<AlterConfigsRequestData.AlterableConfig> configs,
             Map<String, String> overrides,
             Map<String, String> changes) {
-        overrides.keySet().forEach(key -> changes.put(key, null));
+        overrides.keySet().stream()
+                .filter(key -> !key.equals(RetentionRules.START_HELD) && !RetentionRules.HIDDEN_MARKERS.contains(key))
+                .forEach(key -> changes.put(key, null));
         configs.forEach(config -> changes.put(config.name(), config.value()));
         return Optional.empty();
     }

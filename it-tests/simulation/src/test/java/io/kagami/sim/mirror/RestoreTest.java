@@ -192,6 +192,9 @@ class RestoreTest {
             assertThat(restore()).contains(StatusCode.RESTORE_RECOPIES);
 
             world.source.configs.put("t0", Map.of("cleanup.policy", "compact", "delete.retention.ms", "5000"));
+            world.run(5_000);
+            ok(world.operator.recover("t0", Permit.ACCEPT_CONFIG));
+            world.run(1_000);
             ok(world.operator.stop("t0"));
             world.run(6_000);
             assertThat(restore()).contains(StatusCode.RESTORE_RECOPIES);
@@ -244,12 +247,12 @@ class RestoreTest {
 
     @Test
     void expiredRecordsAreNotCopiedAgain() {
-        simulate(Map.of(), () -> {
+        simulate(Map.of("retention.ms", "15000"), () -> {
+            world.setTopicConfig("t0", "retention.ms", "-1");
             world.run(20_000);
             world.source.groups.commit("billing", "t0", 0, 31, -1);
             produceOnSource(1);
             world.applications.records.deleteBefore(T0, 10);
-            world.source.configs.put("t0", Map.of("retention.ms", "15000"));
 
             assertThat(restore()).containsExactly(StatusCode.RESTORE_RESETS_CONFIGS);
         });

@@ -228,6 +228,7 @@ public final class RestoreCommand implements Runnable, TopicStarter.Observer, St
             unfinished
                     .get(topic)
                     .addAll(TopicResults.naming(StatusCode.RESTORE_RESETS_CONFIGS, changes.configs(topic, true)));
+            unfinished.get(topic).addAll(changes.holds(topic));
         }
     }
 

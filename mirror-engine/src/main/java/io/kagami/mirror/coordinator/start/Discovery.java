@@ -242,6 +242,7 @@ public final class Discovery {
         SortedSet<String> blocked = new TreeSet<>();
         Map<String, Long> stillMissing = new HashMap<>();
         Map<String, Uuid> identified = new TreeMap<>();
+        Map<String, Finding.Grown> growing = new TreeMap<>();
         for (Finding finding : findings) {
             if (finding instanceof Finding.NewTopic found) {
                 fresh.add(found.topic());
@@ -257,7 +258,7 @@ public final class Discovery {
                 identified.put(known.topic(), known.is());
             } else if (finding instanceof Finding.Grown grown) {
                 due.add(grown.topic());
-                grow(grown, metadata);
+                growing.put(grown.topic(), grown);
             } else if (finding instanceof Finding.Shrunk shrunk) {
                 onSuspicion(
                         shrunk.topic(),
@@ -282,7 +283,7 @@ public final class Discovery {
             });
         }
         unmirrored.due(due);
-        learn(identified);
+        applyIfSameTopic(identified, growing, metadata);
         boolean firstTime = !missing.keySet().containsAll(stillMissing.keySet());
         missing.clear();
         missing.putAll(stillMissing);
@@ -292,6 +293,23 @@ public final class Discovery {
             starter.startAll(fresh, metadata, Set.of(), this::onCreated);
         }
         return firstTime;
+    }
+
+    /** Where the copy has no source topic ID, a new ID or partition count may be that of a recreated topic. */
+    private void applyIfSameTopic(
+            Map<String, Uuid> identified, Map<String, Finding.Grown> growing, ClusterMetadata metadata) {
+        Set<String> withoutId = new TreeSet<>(identified.keySet());
+        growing.keySet().stream()
+                .filter(topic -> source.topicId(topic).equals(Uuid.ZERO_UUID))
+                .forEach(withoutId::add);
+        source.identity().confirm(withoutId, doubts -> {
+            identified.keySet().removeAll(doubts.keySet());
+            growing.keySet().removeAll(doubts.keySet());
+            if (!closed) {
+                growing.values().forEach(grown -> grow(grown, metadata));
+                learn(identified);
+            }
+        });
     }
 
     private void learn(Map<String, Uuid> identified) {

@@ -189,7 +189,9 @@ public final class ExistingTopicCheck {
                     .sorted()
                     .map(Object::toString)
                     .toList());
-            if (!partitions.isEmpty()) {
+            if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.HELD) {
+                notices.add(StatusCode.RESTORE_SKIPS_RECOPY.of(partitions));
+            } else if (!partitions.isEmpty()) {
                 notices.add(
                         restores
                                 ? StatusCode.RESTORE_RECOPIES.of(partitions, reason.text())
@@ -223,7 +225,7 @@ public final class ExistingTopicCheck {
     private CompletionStage<Void> recordGaps(TruncationPreview preview) {
         List<MirrorPartition> ids = mirror.partitionsOf(destination);
         return CompletableFuture.allOf(preview.recopies().stream()
-                .filter(gap -> !permits.contains(Permit.RESTORE))
+                .filter(gap -> !permits.contains(Permit.RESTORE) || gap.reason() == TruncationPreview.RecopyReason.HELD)
                 .map(gap -> ids.get(gap.partition())
                         .ledgerEntry(
                                 mirror.executor().nowMs(),

@@ -8,6 +8,7 @@ import java.util.TreeSet;
 import java.util.function.BinaryOperator;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 
 /** How the overrides of a topic are brought to what the source has, key by key. What may remove records here waits for an operator. */
 public final class ConfigRules {
@@ -18,6 +19,11 @@ public final class ConfigRules {
 
     private static final String CLEANUP = "cleanup.policy";
     private static final String DELETE = "delete";
+    private static final String COMPACT = "compact";
+    private static final String MIN_LAG = "min.compaction.lag.ms";
+    private static final String MAX_LAG = "max.compaction.lag.ms";
+    private static final List<String> RETENTION_LIMITS = List.of("retention.ms", "retention.bytes");
+    private static final List<String> COMPACTION_DELAYS = List.of(MIN_LAG, "delete.retention.ms");
 
     private ConfigRules() {}
 
@@ -56,6 +62,10 @@ public final class ConfigRules {
         TreeSet<String> keys = new TreeSet<>(source.keySet());
         keys.addAll(here.keySet());
         keys.removeIf(exclude);
+        Transition transition = new Transition(
+                key -> here.containsKey(key) ? here.get(key) : defaults.apply(key),
+                key -> source.containsKey(key) ? source.get(key) : defaults.apply(key),
+                exclude);
         List<Change> changes = new ArrayList<>();
         for (String key : keys) {
             String wanted = source.get(key);
@@ -68,9 +78,12 @@ public final class ConfigRules {
                 changes.add(new Change(key, wanted, Action.REFUSED, bad));
                 continue;
             }
-            String before = is == null ? defaults.apply(key) : is;
-            String after = wanted == null ? defaults.apply(key) : wanted;
-            String loss = accepted ? null : loss(key, before, after);
+            String loss = accepted || !transition.removes(key)
+                    ? null
+                    : describe(
+                            key,
+                            transition.before().apply(key),
+                            transition.after().apply(key));
             changes.add(new Change(key, wanted, loss == null ? Action.APPLY : Action.HELD, loss));
         }
         return changes;
@@ -82,17 +95,68 @@ public final class ConfigRules {
                 overrides.getOrDefault(UNCLEAN_ELECTION, alias).trim());
     }
 
-    /** Null, or how the change may remove records. */
+    /**
+     * A change from the destination's effective values to the source's. Keys such as {@code segment.ms} and
+     * {@code min.cleanable.dirty.ratio} only decide how soon removable records go, so they are never held.
+     */
+    record Transition(UnaryOperator<String> before, UnaryOperator<String> after, Predicate<String> excluded) {
+        boolean removes(String key) {
+            // A topic cannot have a maximum lag below the minimum lag that is held.
+            boolean conflicts = key.equals(MAX_LAG)
+                    && compactsMore(MIN_LAG)
+                    && bound(after.apply(MAX_LAG)) < bound(before.apply(MIN_LAG));
+            return deletesMore(key) || compactsMore(key) || conflicts;
+        }
+
+        boolean deletesMore(String key) {
+            return key.equals(CLEANUP)
+                    ? starts(DELETE) && RETENTION_LIMITS.stream().anyMatch(this::isLimited)
+                    : RETENTION_LIMITS.contains(key) && shrinks(key) && mayUse(DELETE);
+        }
+
+        boolean compactsMore(String key) {
+            return key.equals(CLEANUP)
+                    ? starts(COMPACT)
+                    : COMPACTION_DELAYS.contains(key) && shrinks(key) && mayUse(COMPACT);
+        }
+
+        /** Whether the destination's policy removes records in a way that the source's no longer does. */
+        boolean dropsPolicy() {
+            return !excluded.test(CLEANUP)
+                    && Stream.of(DELETE, COMPACT)
+                            .anyMatch(
+                                    policy -> has(before.apply(CLEANUP), policy) && !has(after.apply(CLEANUP), policy));
+        }
+
+        private boolean isLimited(String key) {
+            return bound(after.apply(key)) < Long.MAX_VALUE
+                    || (excluded.test(key) && bound(before.apply(key)) < Long.MAX_VALUE);
+        }
+
+        private boolean shrinks(String key) {
+            return !excluded.test(key) && bound(after.apply(key)) < bound(before.apply(key));
+        }
+
+        private boolean starts(String policy) {
+            return !excluded.test(CLEANUP) && has(after.apply(CLEANUP), policy) && !has(before.apply(CLEANUP), policy);
+        }
+
+        private boolean mayUse(String policy) {
+            boolean stays = excluded.test(CLEANUP) || removes(CLEANUP);
+            return has(after.apply(CLEANUP), policy) || (stays && has(before.apply(CLEANUP), policy));
+        }
+    }
+
+    /** Null, or how the change of this key alone may make retention delete more. */
     static String loss(String key, String before, String after) {
-        boolean retention = key.equals("retention.ms") || key.equals("retention.bytes");
-        if (retention && bound(after) < bound(before)) {
-            return key + " would change from " + before + " to " + after + " and may delete destination records";
-        }
-        if (key.equals(CLEANUP) && deletes(after) && !deletes(before)) {
-            return "cleanup.policy would change from " + before + " to " + after
-                    + " and may delete destination records";
-        }
-        return null;
+        boolean deletes = key.equals(CLEANUP)
+                ? has(after, DELETE) && !has(before, DELETE)
+                : RETENTION_LIMITS.contains(key) && bound(after) < bound(before);
+        return deletes ? describe(key, before, after) : null;
+    }
+
+    private static String describe(String key, String before, String after) {
+        return key + " would change from " + before + " to " + after + " and may delete destination records";
     }
 
     /** Negative is without bound; what is no number is judged elsewhere. */
@@ -105,8 +169,8 @@ public final class ConfigRules {
         }
     }
 
-    private static boolean deletes(String policy) {
-        return policy != null
-                && Arrays.stream(policy.split(",", -1)).map(String::trim).anyMatch(DELETE::equals);
+    private static boolean has(String policies, String policy) {
+        return policies != null
+                && Arrays.stream(policies.split(",", -1)).map(String::trim).anyMatch(policy::equals);
     }
 }

@@ -1,26 +1,41 @@
 package io.kagami.mirror.core.config;
 
 import io.kagami.mirror.core.config.ConfigRules.Action;
-import io.kagami.mirror.core.config.ConfigRules.Change;
 import io.kagami.mirror.core.start.StartOffsets;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
- * Decides which topic configs protect the records of a mirror topic. Two internal topic configs, the markers, make that protection survive a restart.
+ * Decides which topic configs protect the records of a mirror topic. Internal topic configs, the markers, make that protection survive a restart.
  */
 public final class RetentionRules {
     /** Marker: lists the overrides that stand in for source configs that could not be read. */
     public static final String PLACEHOLDERS = "mirror.placeholder.configs";
-    /** Marker: the source deleted records while a change was held. It stays if the source reverts that change. */
+    /** Marker: the source may have deleted records by mistake. It stays if the source reverts its change. */
     public static final String START_HELD = "mirror.log.start.held";
 
-    /** The internal topic configs, which are never synced. */
-    static final Set<String> MARKERS = Set.of(PLACEHOLDERS, START_HELD, StartOffsets.CONFIG);
+    /** Marker: as {@link #START_HELD}, for compaction. It is stored from format version 9. */
+    public static final String COMPACTION_HELD = "mirror.compaction.held";
 
-    private static final String POLICY = "cleanup.policy";
+    /**
+     * Marker: the {@link #CLEANING_KEYS} as they were before a client or a placeholder changed one on the destination.
+     * It tells such a change from one of the source. It is stored from format version 9.
+     */
+    public static final String ACCEPTED = "mirror.accepted.configs";
+
+    /** The internal topic configs, which are never synced. */
+    public static final Set<String> MARKERS =
+            Set.of(PLACEHOLDERS, START_HELD, COMPACTION_HELD, ACCEPTED, StartOffsets.CONFIG);
+
+    /** The markers that DescribeConfigs omits, so that no tool takes them for a drift of the topic's configs. */
+    public static final Set<String> HIDDEN_MARKERS = Set.of(COMPACTION_HELD, ACCEPTED);
+
+    static final String POLICY = "cleanup.policy";
     private static final String RETENTION_MS = "retention.ms";
     private static final String RETENTION_BYTES = "retention.bytes";
 
@@ -74,10 +89,30 @@ public final class RetentionRules {
         return topic.overrides().containsKey(key) && topic.excluded().test(key);
     }
 
-    /** Whether retention and compaction may run while these changes are outstanding. */
-    public static boolean mayClean(List<Change> outstanding) {
-        return outstanding.stream()
-                .noneMatch(change -> change.action() != Action.HELD && CLEANING_KEYS.contains(change.key()));
+    /** A held policy does not run if the source has dropped it, because it would remove records that the source keeps. */
+    public static boolean mayClean(DestinationConfigs topic, EffectiveConfigs source) {
+        return !topic.transitionTo(source).dropsPolicy()
+                && topic.changes(source, false).stream()
+                        .noneMatch(change -> change.action() != Action.HELD && CLEANING_KEYS.contains(change.key()));
+    }
+
+    /** The value of {@link #ACCEPTED} for a topic with these effective values. */
+    public static String encodeAccepted(UnaryOperator<String> values) {
+        return CLEANING_KEYS.stream()
+                .sorted()
+                .map(key -> key + "=" + values.apply(key).trim())
+                .collect(Collectors.joining(";"));
+    }
+
+    /** Any client can set the marker, so invalid entries are left out. */
+    static Map<String, String> accepted(DestinationConfigs topic) {
+        return Stream.of(topic.overrides().getOrDefault(ACCEPTED, "").split(";", CLEANING_KEYS.size()))
+                .map(entry -> entry.split("=", 2))
+                .filter(entry -> entry.length == 2
+                        && CLEANING_KEYS.contains(entry[0])
+                        && !topic.excluded().test(entry[0])
+                        && topic.problem().apply(entry[0], entry[1]) == null)
+                .collect(Collectors.toMap(entry -> entry[0], entry -> entry[1], (first, second) -> first));
     }
 
     /** Whether a key that is excluded from the sync and not set on the topic has a broker default that could remove records which the source keeps. */

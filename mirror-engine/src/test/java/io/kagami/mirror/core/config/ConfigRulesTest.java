@@ -7,6 +7,8 @@ import io.kagami.mirror.core.config.ConfigRules.Change;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -55,8 +57,8 @@ class ConfigRulesTest {
                 "cleanup.policy,  compact, delete,         HELD",
                 "cleanup.policy,  compact, 'compact,delete', HELD",
                 "cleanup.policy,  compact, -,              HELD",
-                "cleanup.policy,  -,       compact,        APPLY",
-                "cleanup.policy,  -,       'compact, delete', APPLY",
+                "cleanup.policy,  -,       compact,        HELD",
+                "cleanup.policy,  -,       'compact, delete', HELD",
                 "cleanup.policy,  'compact,delete', delete, APPLY",
                 "segment.bytes,   100,     1,              APPLY",
             })
@@ -67,5 +69,42 @@ class ConfigRulesTest {
         assertThat(changes).hasSize(1);
         assertThat(changes.get(0).action()).isEqualTo(expected);
         assertThat(compare(after, before, true)).containsExactly(new Change(key, there, Action.APPLY, null));
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "cleanup.policy=compact | retention.ms=1 retention.bytes=1 | ''",
+                "cleanup.policy=compact | cleanup.policy=delete retention.ms=-1 | ''",
+                "cleanup.policy=compact | cleanup.policy=delete retention.ms=-1 retention.bytes=1 | cleanup.policy retention.bytes",
+                "cleanup.policy=compact,delete | cleanup.policy=compact retention.ms=1 | ''",
+                "cleanup.policy=delete | cleanup.policy=compact retention.ms=1 | cleanup.policy retention.ms",
+                "min.compaction.lag.ms=9 delete.retention.ms=9 | min.compaction.lag.ms=1 delete.retention.ms=1 | ''",
+                "cleanup.policy=compact delete.retention.ms=9 | delete.retention.ms=1 | delete.retention.ms",
+                "cleanup.policy=compact min.compaction.lag.ms=9 | min.compaction.lag.ms=10 max.compaction.lag.ms=10 | ''",
+                "cleanup.policy=compact min.compaction.lag.ms=9 | min.compaction.lag.ms=1 max.compaction.lag.ms=9 | min.compaction.lag.ms",
+                "cleanup.policy=compact min.compaction.lag.ms=9 | min.compaction.lag.ms=1 max.compaction.lag.ms=2 | max.compaction.lag.ms min.compaction.lag.ms",
+                "cleanup.policy=compact | min.cleanable.dirty.ratio=0 segment.ms=1 | ''",
+            })
+    void aKeyIsHeldOnlyIfAPolicyUsesIt(String before, String changes, String held) {
+        assertThat(ConfigRules.compare(
+                                parse(before + " " + changes),
+                                parse(before),
+                                key -> false,
+                                false,
+                                DEFAULTS::get,
+                                (key, value) -> null)
+                        .stream()
+                        .filter(change -> change.action() == Action.HELD)
+                        .map(Change::key)
+                        .collect(Collectors.joining(" ")))
+                .isEqualTo(held);
+    }
+
+    private static Map<String, String> parse(String configs) {
+        return Stream.of(configs.split(" "))
+                .map(entry -> entry.split("=", 2))
+                .collect(Collectors.toMap(entry -> entry[0], entry -> entry[1], (first, last) -> last));
     }
 }

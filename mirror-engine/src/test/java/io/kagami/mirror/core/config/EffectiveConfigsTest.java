@@ -65,7 +65,7 @@ class EffectiveConfigsTest {
         assertThat(topic.differences(source, false, StatusCode.CONFIG_NOT_APPLIED::of))
                 .map(notice -> notice.code() + " " + notice.values())
                 .isEqualTo(expected.isEmpty() ? List.of() : List.of(expected));
-        assertThat(RetentionRules.mayClean(topic.changes(source, false))).isEqualTo(mayClean);
+        assertThat(RetentionRules.mayClean(topic, source)).isEqualTo(mayClean);
     }
 
     @ParameterizedTest

@@ -1,0 +1,287 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.IsolationLevel;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.Record;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A config mistake on the source. Each test begins with 30 mirrored records of three keys, in batches of three. */
+class HeldRecordsTest extends PartitionScenarios {
+    private static final Map<String, String> SHORT = Map.of("retention.ms", "1000");
+    private static final Map<String, String> COMPACT = Map.of("cleanup.policy", "compact");
+    private static final TopicPartition T0 = new TopicPartition("t0", 0);
+
+    private Map<String, String> original;
+
+    HeldRecordsTest() {
+        settings.putAll(Map.of(
+                "log.retention.check.interval.ms", "1000", "log.cleaner.backoff.ms", "1000", "log.roll.ms", "1000"));
+    }
+
+    private void simulate(int nodes, Map<String, String> configs, Runnable scenario) {
+        simulate(1, nodes, () -> {
+            original = configs;
+            world.source.configs.put("t0", configs);
+            create(1);
+            append(10);
+            world.startMirror();
+            world.awaitEqual();
+            settle();
+            scenario.run();
+        });
+    }
+
+    private void append(int batches) {
+        for (int i = 0; i < batches; i++) {
+            source.put(IntStream.range(0, 3)
+                    .mapToObj(key -> new SimpleRecord(world.source.env.wallMs(), new byte[] {(byte) key}, new byte[10]))
+                    .toArray(SimpleRecord[]::new));
+        }
+    }
+
+    private void settle() {
+        world.run(10_000);
+    }
+
+    private void change(Map<String, String> changes) {
+        Map<String, String> configs = new HashMap<>(original);
+        configs.putAll(changes);
+        world.source.configs.put("t0", configs);
+        settle();
+    }
+
+    private void revert() {
+        change(Map.of());
+    }
+
+    private void deleteByMistake(long offset) {
+        change(SHORT);
+        source.trim(offset);
+        revert();
+    }
+
+    private void compactOnSource() {
+        while (source.history.size() > 6) {
+            source.clean();
+        }
+    }
+
+    private void drill() {
+        ok(world.operator.stop("t0"));
+        world.applications.produce("t0", 0);
+    }
+
+    private static List<Notice> causes(MirrorResponse response) {
+        return ok(response).topics().get(0).causes();
+    }
+
+    /** Returns the notices of the dry run. */
+    private List<Notice> restore() {
+        List<Notice> preview = causes(world.operator.restore("t0", Permit.DRY_RUN));
+        assertThat(causes(world.operator.restore("t0"))).containsAll(preview);
+        assertThat(preview).anyMatch(notice -> notice.is(StatusCode.RESTORE_KEEPS_HELD));
+        assertThat(preview)
+                .filteredOn(notice -> notice.is(StatusCode.RESTORE_TRUNCATES))
+                .extracting(notice -> notice.values().get("offsets"))
+                .containsExactly("2");
+        return preview;
+    }
+
+    /** How many of the first 30 records a consumer gets. */
+    private long readable() {
+        long count = 0;
+        for (long offset = copy().start(); offset < 30; ) {
+            RecordBatch batch = world.applications
+                    .records
+                    .fetch(T0, offset, IsolationLevel.READ_UNCOMMITTED, 1)
+                    .batches()
+                    .get(0);
+            for (Record record : batch) {
+                count += record.offset() >= offset && record.offset() < 30 ? 1 : 0;
+            }
+            offset = batch.nextOffset();
+        }
+        return count;
+    }
+
+    private void assertHeld() {
+        append(1);
+        settle();
+        assertThat(copy().end()).isEqualTo(source.end);
+        assertThat(readable()).isEqualTo(30);
+        assertThat(health().held()).anyMatch(notice -> notice.is(StatusCode.CONFIG_HELD));
+        assertThat(world.operator.check("t0").findings())
+                .anyMatch(finding -> finding.notice().is(StatusCode.CONFIG_HELD));
+    }
+
+    private void assertNotHeld() {
+        assertThat(health().held()).isEmpty();
+        assertThat(world.topic("t0").configs()).isEqualTo(original);
+    }
+
+    @Test
+    void compactionStaysHeldThroughEveryCommandAndTheLossOfNodes() {
+        simulate(3, Map.of(), () -> {
+            change(COMPACT);
+            compactOnSource();
+            assertHeld();
+            revert();
+            ok(world.operator.pause("t0"));
+            world.crash(false);
+            settle();
+            ok(world.operator.resume("t0"));
+            ok(world.operator.drain("t0", 30_000));
+            ok(world.operator.start("t0"));
+            assertHeld();
+            drill();
+            restore();
+            assertHeld();
+        });
+    }
+
+    @Test
+    void aBrokerDefaultOfTheSourceIsHeldAlsoAfterPlaceholders() {
+        simulate(1, Map.of(), () -> {
+            world.source.configsError = Errors.TOPIC_AUTHORIZATION_FAILED;
+            world.crash(false);
+            settle();
+            world.source.defaults.putAll(COMPACT);
+            world.source.configsError = Errors.NONE;
+            assertHeld();
+        });
+    }
+
+    @Test
+    void aHeldPolicyDoesNotExpireWhatTheSourceNowKeeps() {
+        simulate(1, Map.of("retention.ms", "40000"), () -> {
+            change(COMPACT);
+            world.run(40_000);
+            assertHeld();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void aRestoreKeepsHeldRecords(int nodes) {
+        simulate(nodes, Map.of(), () -> {
+            deleteByMistake(30);
+            drill();
+            restore();
+            assertHeld();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"-1", "200000"})
+    void aRestoreUndoesTheChangeOfADrillAndHoldsThatOfTheSource(String ofDrill) {
+        simulate(1, Map.of("retention.ms", "900000"), () -> {
+            drill();
+            world.setTopicConfig("t0", "retention.ms", ofDrill);
+            change(Map.of("retention.ms", "300000"));
+            source.trim(20);
+            restore();
+            assertHeld();
+            assertThat(world.topic("t0").configs()).containsEntry("retention.ms", "900000");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void heldRecordsOutlastARetentionGapAfterAFailover(boolean restores) {
+        simulate(1, Map.of(), () -> {
+            drill();
+            append(5);
+            change(SHORT);
+            source.trim(42);
+            if (restores) {
+                restore();
+            } else {
+                ok(world.operator.start("t0", Permit.TRUNCATE_LOCAL));
+            }
+            assertHeld();
+            assertThat(world.ledger())
+                    .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.RETENTION_GAP
+                            && entry.firstOffset() == 30
+                            && entry.lastOffset() == 41);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {15, 16})
+    void aRecopyBeginsAboveTheHeldRecords(int sourceStart) {
+        simulate(1, Map.of("cleanup.policy", "compact,delete", "min.compaction.lag.ms", "3600000"), () -> {
+            deleteByMistake(sourceStart);
+            drill();
+            assertThat(restore()).anyMatch(notice -> notice.is(StatusCode.RESTORE_RECOPIES));
+            assertHeld();
+        });
+    }
+
+    @Test
+    void aLogThatTheSourceHasCompactedFurtherIsNotCopiedAgain() {
+        simulate(1, Map.of("cleanup.policy", "compact", "min.compaction.lag.ms", "3600000"), () -> {
+            change(Map.of("min.compaction.lag.ms", "0"));
+            compactOnSource();
+            revert();
+            drill();
+            assertThat(restore()).anyMatch(notice -> notice.is(StatusCode.RESTORE_SKIPS_RECOPY));
+            assertHeld();
+            assertThat(world.ledger()).anyMatch(entry -> entry.kind() == LedgerEntry.Kind.COPY_SUSPECT);
+        });
+    }
+
+    @Test
+    void aMistakeThatIsRevertedDuringAPauseIsHeld() {
+        simulate(1, Map.of(), () -> {
+            ok(world.operator.pause("t0"));
+            deleteByMistake(30);
+            ok(world.operator.resume("t0"));
+            assertHeld();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aHoldEndsIfTheSourceRemovedNothing(boolean compacts) {
+        simulate(1, Map.of(), () -> {
+            change(compacts ? COMPACT : SHORT);
+            assertHeld();
+            revert();
+            assertNotHeld();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aHoldEndsWhenItsRecordsHaveExpired(boolean compacts) {
+        simulate(1, Map.of("retention.ms", "70000"), () -> {
+            if (compacts) {
+                change(COMPACT);
+                compactOnSource();
+                revert();
+            } else {
+                deleteByMistake(30);
+            }
+            assertHeld();
+            world.run(45_000);
+            assertNotHeld();
+        });
+    }
+}
