@@ -611,7 +611,6 @@ public enum StatusCode {
     PUSH_TAIL(
             "the target has a tail that this cluster never had, in partition {partitions}< ({detail})>",
             Remedy.RECREATE_TARGET),
-    PUSH_UNRELATED_TOPIC("the target's topic may only share this topic's name, so a pattern does not recreate it"),
     PUSH_TOMBSTONES_GONE(
             "this cluster may have removed tombstones that the target lacks, so deleted keys could return in partition {partitions}",
             Remedy.RECREATE_TARGET),

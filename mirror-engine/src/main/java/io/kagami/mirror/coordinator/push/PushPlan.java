@@ -56,18 +56,10 @@ final class PushPlan {
     private static final List<AclOperation> ALWAYS_NEEDED =
             List.of(AclOperation.READ, AclOperation.WRITE, AclOperation.DESCRIBE_CONFIGS, AclOperation.ALTER_CONFIGS);
 
-    /** How the command permits the deletion of the target's topic. */
-    enum Recreate {
-        NEVER,
-        /** A pattern also selects topics of other origins, whose namesakes on the target it must not delete. */
-        BY_PATTERN,
-        BY_NAME
-    }
-
     private final PushPeers peers;
     private final LocalTopic local;
     private final Topic target;
-    private final Recreate permitted;
+    private final boolean mayRecreate;
     private final boolean acceptsConfigs;
 
     /** The topic's last push, if it had this target topic. */
@@ -89,11 +81,11 @@ final class PushPlan {
     private boolean recreates;
     private Recreation saved;
 
-    private PushPlan(PushPeers peers, LocalTopic local, Topic target, Recreate permitted, boolean acceptsConfigs) {
+    private PushPlan(PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate, boolean acceptsConfigs) {
         this.peers = peers;
         this.local = local;
         this.target = target;
-        this.permitted = permitted;
+        this.mayRecreate = mayRecreate;
         this.acceptsConfigs = acceptsConfigs;
         this.earlier = peers.mirror()
                 .pushes()
@@ -107,8 +99,8 @@ final class PushPlan {
     }
 
     static CompletableFuture<PushPlan> of(
-            PushPeers peers, LocalTopic local, Topic target, Recreate permitted, boolean acceptsConfigs) {
-        PushPlan plan = new PushPlan(peers, local, target, permitted, acceptsConfigs);
+            PushPeers peers, LocalTopic local, Topic target, boolean mayRecreate, boolean acceptsConfigs) {
+        PushPlan plan = new PushPlan(peers, local, target, mayRecreate, acceptsConfigs);
         return plan.inspect()
                 .thenCompose(inspected -> peers.topics().mayWriteMarkers(local.name()))
                 .thenApply(markers -> {
@@ -310,11 +302,11 @@ final class PushPlan {
 
     /**
      * A survey compares only the ends of the logs, so it misses what the target has compacted by mistake. Finding that reads the whole topic, which
-     * is worthwhile if records are held, or if the operator has asked to recreate this very topic.
+     * is worthwhile if records are held, or if the operator has asked for a recreate.
      */
     private CompletableFuture<List<Notice>> obstaclesWithHistory() {
         List<Notice> obstacles = obstacles();
-        boolean suspect = permitted == Recreate.BY_NAME || RetentionRules.isStartHeld(peers.localConfigs(local.name()));
+        boolean suspect = mayRecreate || RetentionRules.isStartHeld(peers.localConfigs(local.name()));
         if (!obstacles.isEmpty()
                 || !suspect
                 || peers.mirror().compacted(local.name())
@@ -345,19 +337,6 @@ final class PushPlan {
                         .map(found -> found.with(Notice.SUBJECTS, "partition " + id.partition())));
     }
 
-    private boolean mayRecreate() {
-        String mirror = peers.mirror().name();
-        boolean related = mirror.equals(local.mirror())
-                || target.id().equals(local.sourceTopicId())
-                || target.id().equals(local.topicId())
-                || peers.mirror()
-                        .pushes()
-                        .find(local.name())
-                        .filter(pushed -> pushed.push().mirror().equals(mirror))
-                        .isPresent();
-        return permitted == Recreate.BY_NAME || (permitted == Recreate.BY_PATTERN && related);
-    }
-
     private CompletableFuture<Void> decide(List<Notice> obstacles) {
         if (obstacles.isEmpty()) {
             return keep();
@@ -370,11 +349,8 @@ final class PushPlan {
             if (writers.contains(-1L)) {
                 notices.add(StatusCode.PUSH_RECENT_PLAIN_WRITERS.of());
             }
-            if (mayRecreate()) {
+            if (mayRecreate) {
                 return recreate(obstacles.get(0));
-            }
-            if (permitted == Recreate.BY_PATTERN) {
-                refusals.add(StatusCode.PUSH_UNRELATED_TOPIC.of());
             }
             refusals.addAll(obstacles);
             return completedFuture(null);

@@ -3,8 +3,6 @@ package io.kagami.mirror.coordinator.push;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.coordinator.operation.Operation;
-import io.kagami.mirror.coordinator.operation.TopicSelection;
-import io.kagami.mirror.coordinator.push.PushPlan.Recreate;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.TargetConfigs;
@@ -39,7 +37,7 @@ import org.apache.kafka.common.protocol.Errors;
  */
 record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
     CompletableFuture<TopicResult> run() {
-        Recreate recreate = recreate();
+        boolean recreate = operation.request().selection().permits().contains(Permit.RECREATE);
         PushedTopic running = peers.mirror().pushed(local.name()).orElse(null);
         TopicResult unchanged = Optional.ofNullable(running)
                 .flatMap(topic -> topic.push().failure())
@@ -49,7 +47,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
                         running != null && running.push().paused()
                                 ? List.of(StatusCode.ALREADY_PUSHED.of(), StatusCode.TOPIC_PAUSED.of())
                                 : List.of(StatusCode.ALREADY_PUSHED.of())));
-        if (running != null && recreate == Recreate.NEVER) {
+        if (running != null && !recreate) {
             return completedFuture(unchanged);
         }
         return retry(() -> peers.topics().describe(local.name()))
@@ -60,16 +58,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
                         : plan(recreate));
     }
 
-    private Recreate recreate() {
-        if (!operation.request().selection().permits().contains(Permit.RECREATE)) {
-            return Recreate.NEVER;
-        }
-        return TopicSelection.isNamed(operation.request().selection().topics(), local.name())
-                ? Recreate.BY_NAME
-                : Recreate.BY_PATTERN;
-    }
-
-    private CompletableFuture<TopicResult> plan(Recreate recreate) {
+    private CompletableFuture<TopicResult> plan(boolean recreate) {
         return retry(() -> peers.topics()
                         .describe(local.name())
                         .thenCompose(target -> PushPlan.of(peers, local, target, recreate, acceptsConfigs())))
@@ -179,8 +168,7 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
             step = requireTemplate(plan, target)
                     .thenCompose(same -> peers.topics().grow(target, local.partitions()));
         } else {
-            return requireTemplate(plan, target)
-                    .thenCompose(same -> PushPlan.of(peers, local, target, Recreate.NEVER, true));
+            return requireTemplate(plan, target).thenCompose(same -> PushPlan.of(peers, local, target, false, true));
         }
         return step.thenApply(done -> {
             throw new Refused(
