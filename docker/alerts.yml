@@ -247,7 +247,7 @@ groups:
           severity: warning
         annotations:
           summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} free."
-          remedy: "Add disk space, move replicas to another log directory, or delete salvage files that you no longer need."
+          remedy: "Add disk space, move replicas to another log directory, or move salvage/ to another disk; it may have the last copy of its records."
 
       - alert: KagamiDiskNearFloor
         expr: kagami_log_directory_free_bytes < 2 * kagami_log_directory_floor_bytes
@@ -256,7 +256,7 @@ groups:
           severity: warning
         annotations:
           summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has {{ $value | humanize1024 }}B free, and will soon stop taking records."
-          remedy: "Add disk space, move replicas, or shorten the retention."
+          remedy: "Add disk space, move replicas, or shorten the retention, which deletes the oldest records on all replicas."
 
       - alert: KagamiDiskFull
         expr: kagami_log_directory_full > 0
@@ -265,7 +265,7 @@ groups:
           severity: critical
         annotations:
           summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has reached its floor and takes no records."
-          remedy: "Add disk space, or delete records with kafka-delete-records.sh. Writes and mirroring then resume automatically."
+          remedy: "Add disk space or move replicas. Otherwise delete records with kafka-delete-records.sh, which keeps no copy of them. Writes and mirroring then resume automatically."
 
       - alert: KagamiCoordinatorStateHigh
         expr: kagami_coordinator_headroom_bytes < 0
@@ -274,7 +274,7 @@ groups:
           severity: warning
         annotations:
           summary: "The groups of {{ $labels.instance }} need more than 70% of coordinator.state.max.bytes once their consumers join."
-          remedy: "Raise the heap or the limit, or delete unused groups and add them to groups.exclude."
+          remedy: "Raise the heap or the limit, or delete unused groups, which loses their offsets, and add them to groups.exclude."
 
       - alert: KagamiCoordinatorCannotTakeOver
         expr: |
@@ -285,7 +285,7 @@ groups:
           severity: warning
         annotations:
           summary: "Broker {{ $labels.broker }} would be short of coordinator memory if another node failed."
-          remedy: "Raise the heap or coordinator.state.max.bytes, add a broker, or delete unused groups and add them to groups.exclude."
+          remedy: "Raise the heap or coordinator.state.max.bytes, add a broker, or delete unused groups, which loses their offsets, and add them to groups.exclude."
 
       - alert: KagamiCoordinatorStateFull
         expr: kagami_coordinator_state_bytes / kagami_coordinator_state_limit_bytes >= 0.9
@@ -294,7 +294,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of coordinator.state.max.bytes. At the limit, it refuses new consumers and transactional IDs."
-          remedy: "Delete unused groups, or raise the heap or the limit."
+          remedy: "Raise the heap or the limit, or delete unused groups, which loses their offsets."
 
       - alert: KagamiCapacityLow
         expr: kagami_capacity_used_ratio >= 0.8

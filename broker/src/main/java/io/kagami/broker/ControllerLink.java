@@ -99,9 +99,10 @@ final class ControllerLink implements QuorumLink {
                         + " to this node's own controller listener fails: " + fault
                         + ". Correct that first. As this node sees it:"));
         if (metadataLost && quorum.voters().isEmpty()) {
-            reasons.add("This node has logs but no metadata, so it only rejoins its cluster and never founds one. If no"
-                    + " voter has its metadata directory any more, restore one from a backup and run kagami storage recover"
-                    + " on that node, or empty the data directories of all nodes to start a new cluster.");
+            reasons.add(
+                    "This node has logs but no metadata, so it only rejoins its cluster and never founds one. If no"
+                            + " voter has its metadata directory any more, restore one from a backup and run kagami storage recover"
+                            + " on that node, or empty the data directories of all nodes to start a new cluster, which loses all records.");
         }
         report(("waiting for the controller quorum. " + String.join(" ", reasons)).strip());
     }

@@ -51,11 +51,12 @@ final class ClusterJoin {
         }
         if (cluster.image().clusterId() == null) {
             if (inFile != null) {
-                throw new StoreFault(directory + " has a meta.properties of cluster " + inFile
-                        + " but its metadata log is empty. If this node was the only voter, restore"
-                        + " the whole directory from a backup. If the cluster has other voters,"
-                        + " empty the directory and name them in controller.quorum.bootstrap.servers."
-                        + " To create a new cluster, empty this directory and the data directories.");
+                throw new StoreFault(
+                        directory + " has a meta.properties of cluster " + inFile
+                                + " but its metadata log is empty. If this node was the only voter, restore"
+                                + " the whole directory from a backup. If the cluster has other voters,"
+                                + " empty the directory and name them in controller.quorum.bootstrap.servers."
+                                + " To create a new cluster, empty this directory and the data directories, which loses all records.");
             }
             name(
                     configured != null

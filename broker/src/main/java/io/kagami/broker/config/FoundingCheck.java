@@ -31,8 +31,9 @@ public final class FoundingCheck {
             String cause = file.where(ZOOKEEPER) + ": " + ZOOKEEPER
                     + ": Kagami does not use ZooKeeper, so each broker with such a file is a separate cluster of one node";
             String remedy = ". " + QUORUM
-                    + ". A node that has already started alone would stay the only voter: empty its directories, or add the others with"
-                    + " kafka-metadata-quorum.sh add-controller. For a single node, remove " + ZOOKEEPER;
+                    + ". A node that has already started alone would stay the only voter: add the others with"
+                    + " kafka-metadata-quorum.sh add-controller, or empty its directories, which loses its records. For a single node, remove "
+                    + ZOOKEEPER;
             // A single Kafka broker must lower that default, and seldom has a higher ID.
             Optional<String> several =
                     replicated.or(() -> Optional.of("Kafka's default offsets.topic.replication.factor=3")

@@ -204,10 +204,10 @@ public final class CoordinatorGroups {
 
     private static String hint(Errors error) {
         if (error == Errors.GROUP_ID_NOT_FOUND) {
-            return "; it is a share group on only one of the clusters, so delete it on the destination or add it to groups.exclude";
+            return "; it is a share group on only one of the clusters, so add it to groups.exclude, or delete it on the destination, which loses its offsets";
         }
         return error == Errors.POLICY_VIOLATION
-                ? "; the coordinator has no room for further synced offsets, so delete unused groups, raise coordinator.state.max.bytes or add the group to groups.exclude"
+                ? "; the coordinator has no room for further synced offsets, so raise coordinator.state.max.bytes, add the group to groups.exclude, or delete unused groups with their offsets"
                 : "";
     }
 

@@ -53,7 +53,7 @@ public final class CoordinatorMemory {
                     .addKeyValue("limitBytes", limit)
                     .log(
                             "Groups, offsets and transactional IDs have reached their memory limit, so requests that add more are refused. "
-                                    + "Delete unused groups, or raise the heap or coordinator.state.max.bytes");
+                                    + "Raise the heap or coordinator.state.max.bytes, or delete unused groups with their offsets");
         }
         return false;
     }

@@ -564,8 +564,8 @@ public abstract class ShardRuntime<S extends Shard<O>, O extends ShardOutcome> {
                 + Causes.of(failure).getMessage()
                 + (damage
                         ? ". The load is retried, and succeeds once the replica is repaired"
-                        : ". The load is retried. To go on without it, stop the broker, remove the directory " + name()
-                                + " and start");
+                        : ". The load is retried. To go on without it, stop the broker, move the directory " + name()
+                                + " away and start, which loses the offsets or states that only this replica has");
         if (!text.equals(trouble)) {
             LOG.atError().addKeyValue("partition", name()).setCause(failure).log(text);
         }

@@ -40,7 +40,7 @@ public final class ReserveFile {
         if (isUsedUp(Measurement.of(metadataDir))) {
             LOG.error(
                     "No space left in {}, and no reserve. If the start fails, enlarge the disk,"
-                            + " or delete old records with kagami storage free",
+                            + " or delete old records with kagami storage free, which keeps no copy of them",
                     metadataDir);
         }
     }

@@ -17,7 +17,7 @@ public enum Remedy {
             "Run `kagami mirrors recover NAME --topics TOPICS --truncate-local` to copy those offsets again",
             "recover NAME --topics TOPICS --truncate-local"),
     TRUNCATE_LOCAL(
-            "To keep them, push the stopped topic to the source instead",
+            "Check first that the source has the copy to keep",
             new Destructive(
                     "Use --truncate-local to truncate them",
                     "leaves them only in salvage files, or nowhere with salvage=false"),

@@ -47,7 +47,7 @@ public final class Links {
         if (groupId != null && envelope.groupId() != null && !groupId.equals(envelope.groupId())) {
             return "The metadata log of " + name(envelope.sender())
                     + " was founded separately from this node's, so they belong to different clusters. Correct the"
-                    + " controller addresses, or empty the data directories of the node that is to join.";
+                    + " controller addresses, or empty the data directories of the node that is to join, which loses its records.";
         }
         return "";
     }

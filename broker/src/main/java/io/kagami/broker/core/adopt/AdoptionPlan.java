@@ -211,7 +211,7 @@ public record AdoptionPlan(List<Row> rows, List<Journal.Log> logs, List<ClusterR
             TopicImage here = state.topics().get(topic.name());
             if (here != null) {
                 throw new Refused("a different topic of that name exists, with id " + here.id()
-                        + ": delete that one, or adopt into an empty Kagami");
+                        + ": adopt into an empty Kagami, or delete that one, which loses its records");
             }
             for (SourceLog log : chosen) {
                 String name = topic.name() + "-" + log.partition();

@@ -12,10 +12,14 @@ public final class TruncationOptions {
                     "Truncate destination records that the source lacks. They are backed up by default; see 'kagami salvage'.")
     private boolean truncateLocal;
 
-    @Option(names = "--from-scratch", description = "Truncate and copy again if no common offset is found.")
+    @Option(
+            names = "--from-scratch",
+            description = "Truncate and copy again if no common offset is found. Removes what the source lacks.")
     private boolean fromScratch;
 
-    @Option(names = "--recopy", description = "Truncate and copy again, even without divergence.")
+    @Option(
+            names = "--recopy",
+            description = "Truncate and copy again, even without divergence. Removes what the source lacks.")
     private boolean recopy;
 
     /** As a request names them. The list is the caller's. */
