@@ -1,0 +1,142 @@
+package io.kagami.sim.push;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.PARTITIONS;
+import static io.kagami.sim.mirror.TargetWorld.TOPIC;
+import static io.kagami.sim.mirror.TargetWorld.codes;
+import static io.kagami.sim.push.PushWorld.GROUP;
+import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
+import static io.kagami.sim.push.PushWorld.simulate;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.protocol.status.StatusCode;
+import java.util.List;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The steps of docs/mirror/undo.md. */
+class UndoTest {
+    private static final long SYNCS_MS = 15_000;
+
+    /** Returns the group's offset, which is far below the records that the plan of any push compares. */
+    private static long mirror(PushWorld world) {
+        world.source.holes = 0;
+        world.mirrorTopic();
+        long offset = world.log(0).end;
+        world.source.produce(world.log(0), 150);
+        world.commitOnTarget(GROUP, offset);
+        world.mirror.awaitEqual();
+        world.mirror.await("the synced offset", () -> world.mirror.committed(GROUP, TOPIC, 0) == offset);
+        world.mirror.run(SYNCS_MS);
+        return offset;
+    }
+
+    private static void undo(PushWorld world, StatusCode planned, long offset) {
+        world.mirror.run(SYNCS_MS);
+        ok(world.operator.stop(TOPIC));
+        assertThat(List.of(
+                        world.operator.push(TOPIC, Permit.RECREATE, Permit.DRY_RUN),
+                        world.operator.push(TOPIC, Permit.RECREATE)))
+                .allSatisfy(response -> assertThat(codes(ok(response))).contains(planned));
+        assertThat(world.awaitPushed()).isEmpty();
+        ok(world.operator.handOver(TOPIC, HANDOVER_MS));
+
+        world.requireIdentical(0, world.log(0).end);
+        world.requireConfigsRestored();
+        assertThat(world.log(0).start).isLessThanOrEqualTo(offset);
+        assertThat(world.offsetOnTarget(GROUP)).isEqualTo(offset);
+    }
+
+    private static void deleteOnSource(PushWorld world) {
+        world.source.topics.remove(TOPIC);
+        world.source.groups.committed.clear();
+    }
+
+    private static void shortenRetention(PushWorld world) {
+        world.source.configs.get(TOPIC).put("retention.ms", "1000");
+        world.source.logs(TOPIC).forEach(log -> log.trim(log.end));
+        world.mirror.await(
+                "the hold", () -> world.mirror.topic(TOPIC).configs().containsKey(RetentionRules.START_HELD));
+    }
+
+    @Test
+    void aDeletedTopicReturns() {
+        simulate(world -> {
+            long offset = mirror(world);
+            deleteOnSource(world);
+            undo(world, StatusCode.PUSH_CREATES, offset);
+        });
+    }
+
+    @Test
+    void aRecreatedTopicIsReplacedAndAGroupAtTheLogStartKeepsItsOffset() {
+        simulate(world -> {
+            long offset = mirror(world);
+            world.log(0).trim(offset);
+            world.mirror.awaitEqual();
+            deleteOnSource(world);
+            world.source.create(TOPIC, PARTITIONS);
+            world.log(0).appendBatch(3, 10);
+            world.commitOnTarget(GROUP, 2);
+
+            undo(world, StatusCode.PUSH_RECREATES, offset);
+            assertThat(world.salvaged(0)).containsOnlyKeys(0L, 1L, 2L);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void recordsThatAWrongRetentionDeletedReturn(boolean reverted) {
+        simulate(world -> {
+            long offset = mirror(world);
+            shortenRetention(world);
+            if (reverted) {
+                world.source.configs.get(TOPIC).clear();
+            }
+            undo(world, StatusCode.PUSH_RECREATES, offset);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, false", "3, true"})
+    void recordsThatAWrongPolicyCompactedReturn(int nodes, boolean revertedUnseen) {
+        simulate(nodes, world -> {
+            long offset = mirror(world);
+            if (!revertedUnseen) {
+                world.source.configs.get(TOPIC).put("cleanup.policy", "compact");
+            }
+            assertThat(world.log(0).history.remove(offset)).isNotNull();
+            undo(world, StatusCode.PUSH_RECREATES, offset);
+        });
+    }
+
+    @Test
+    void anIntactTopicIsNotRecreated() {
+        simulate(world -> {
+            long offset = mirror(world);
+            Uuid id = world.source.topics.get(TOPIC).id;
+            undo(world, StatusCode.PUSH_BACKLOG, offset);
+            assertThat(world.source.topics.get(TOPIC).id).isEqualTo(id);
+        });
+    }
+
+    @Test
+    void aPatternDoesNotRecopyATopicWithHeldRecords() {
+        simulate(world -> {
+            mirror(world);
+            shortenRetention(world);
+
+            assertThat(codes(world.operator.recover("all", Permit.RECOPY)))
+                    .containsExactly(StatusCode.RECOVER_LEAVES_OUT);
+            world.mirror.run(SYNCS_MS);
+            assertThat(world.mirror.log(TOPIC, 0).start()).isZero();
+            assertThat(codes(world.operator.recover(TOPIC, Permit.RECOPY)))
+                    .doesNotContain(StatusCode.RECOVER_LEAVES_OUT);
+        });
+    }
+}
