@@ -7,6 +7,7 @@ import io.kagami.broker.api.admin.DeleteRecordsHandler;
 import io.kagami.broker.api.admin.LogDirsHandler;
 import io.kagami.broker.api.admin.MetadataApis;
 import io.kagami.broker.api.admin.MetadataOptions;
+import io.kagami.broker.api.admin.PatternAdmission;
 import io.kagami.broker.api.admin.QuorumHandler;
 import io.kagami.broker.api.admin.StreamsTopics;
 import io.kagami.broker.api.coordinators.GroupApis;
@@ -214,7 +215,7 @@ final class RequestHandlers {
         started.add("share fetches", shares::stop);
         started.add("listeners", node.server()::stopAccepting);
 
-        Handler routed = Apis.of(families)::apply;
+        Handler routed = new PatternAdmission(Apis.of(families)::apply, groups.patterns(), cluster::image);
         Handler audited = new MirrorAudit(routed, security.audit(), commands::auditEvent);
         Handler authorized =
                 security.authorizer().isPresent() ? new GuardedApis(audited, cluster::image, commands::guard) : audited;

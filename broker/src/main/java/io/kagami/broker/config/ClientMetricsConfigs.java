@@ -13,6 +13,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
+import java.util.stream.Stream;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
@@ -30,6 +31,8 @@ public final class ClientMetricsConfigs {
     private static final String MATCH = "match";
     private static final int INTERVAL_MIN_MS = 100;
     private static final int INTERVAL_MAX_MS = 3_600_000;
+    /** Compiling takes quadratic time. The patterns are never matched. */
+    private static final int PATTERN_CHARACTERS_MAX = 4_096;
 
     private static final ConfigDef KEYS = new ConfigDef()
             .define(
@@ -104,6 +107,13 @@ public final class ClientMetricsConfigs {
         Map<String, String> changes = new HashMap<>();
         Refusal refusal =
                 wanted.collect(BrokerConfigs.NUMBERS, set(name), changes).orElse(null);
+        if (refusal == null
+                && changes.get(MATCH) != null
+                && Stream.of(changes.get(MATCH).split(",")).anyMatch(each -> each.length() > PATTERN_CHARACTERS_MAX)) {
+            refusal = refusal(
+                    Errors.INVALID_CONFIG,
+                    "A client matching pattern may have " + PATTERN_CHARACTERS_MAX + " characters. Shorten it.");
+        }
         if (refusal == null) {
             refusal = problem(name, ConfigEdits.after(set(name), changes));
         }

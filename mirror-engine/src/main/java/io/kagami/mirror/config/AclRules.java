@@ -17,6 +17,9 @@ import org.apache.kafka.common.acl.AclPermissionType;
 /** The value of acls.include or acls.exclude: rules of the form {@code type;name;operation;permission;principal}, separated by {@code ||}. */
 public final class AclRules {
     private static final String SYNTAX = "resourceType;resourceName;operation;permissionType;principal";
+    private static final int NAME = 1;
+    private static final int PRINCIPAL = 4;
+    private static final Set<String> WILDCARDS = Set.of("", "*", ".*");
 
     /** The conditions of each rule. A wildcard field has none. */
     private final List<List<Predicate<Acl>>> rules;
@@ -27,10 +30,23 @@ public final class AclRules {
 
     /** Throws IllegalArgumentException with the rest of a sentence that begins with the config key. */
     public static AclRules parse(String text) {
+        // The patterns of all rules share the limit of one list.
+        TopicSelector.of(patterns(text), List.of());
         return new AclRules(Stream.of(text.split("\\|\\|"))
                 .filter(rule -> !rule.isBlank())
                 .map(AclRules::conditions)
                 .toList());
+    }
+
+    /** The names and principals of the rules. */
+    public static List<String> patterns(String text) {
+        return Stream.of(text.split("\\|\\|"))
+                .map(rule -> rule.split(";"))
+                .flatMap(fields -> Stream.of(NAME, PRINCIPAL)
+                        .filter(i -> i < fields.length)
+                        .map(i -> fields[i].strip()))
+                .filter(field -> !WILDCARDS.contains(field))
+                .toList();
     }
 
     private static List<Predicate<Acl>> conditions(String rule) {
@@ -38,13 +54,13 @@ public final class AclRules {
         List<Predicate<Acl>> conditions = new ArrayList<>();
         for (int i = 0; i < fields.length; i++) {
             String field = fields[i].strip();
-            if (!Set.of("", "*", ".*").contains(field)) {
+            if (!WILDCARDS.contains(field)) {
                 conditions.add(
                         switch (i) {
                             case 0 ->
                                 constant(
                                         field, EnumSet.complementOf(EnumSet.of(AclResource.CLUSTER_MIRROR)), Acl::type);
-                            case 1 -> pattern(field, Acl::name);
+                            case NAME -> pattern(field, Acl::name);
                             case 2 ->
                                 constant(
                                         field,
@@ -55,7 +71,7 @@ public final class AclRules {
                                         field,
                                         EnumSet.of(AclPermissionType.ALLOW, AclPermissionType.DENY),
                                         Acl::permission);
-                            case 4 -> principal(field);
+                            case PRINCIPAL -> principal(field);
                             default ->
                                 throw new IllegalArgumentException("has a rule with too many fields; write " + SYNTAX
                                         + " and separate rules with ||");

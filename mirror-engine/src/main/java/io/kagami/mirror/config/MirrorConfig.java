@@ -7,9 +7,11 @@ import io.kagami.mirror.core.start.StartPosition;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.security.SecurityKeys;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.WeakHashMap;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -58,6 +60,10 @@ public record MirrorConfig(
         Map<MirrorKey, List<String>> filters,
         Map<String, String> security,
         List<String> problems) {
+    /** An entry lasts as long as the metadata has its key. */
+    private static final Map<Map<String, String>, MirrorConfig> STORED =
+            Collections.synchronizedMap(new WeakHashMap<>());
+
     /**
      * What is synced in addition to records.
      *
@@ -114,6 +120,16 @@ public record MirrorConfig(
     /** Never throws. An invalid value is listed in {@link #problems}, so that a stored mirror can still be described, stopped, altered and deleted. */
     public static MirrorConfig read(Map<String, String> configs) {
         return new MirrorConfigReader(configs).read();
+    }
+
+    /** As {@link #read}, for the immutable configs of a stored mirror. Requests use it, so that they do not compile the filters again. */
+    public static MirrorConfig stored(Map<String, String> configs) {
+        MirrorConfig config = STORED.get(configs);
+        if (config == null) {
+            config = read(configs);
+            STORED.put(configs, config);
+        }
+        return config;
     }
 
     /** As {@link #keepsCut()}, without parsing the other keys. */

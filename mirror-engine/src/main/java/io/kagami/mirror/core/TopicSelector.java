@@ -1,7 +1,5 @@
 package io.kagami.mirror.core;
 
-import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,11 +13,15 @@ public final class TopicSelector {
     public static final int PATTERN_CHARS_MAX = 1000;
     /** Bounds the memory of one compiled list, in instructions. */
     private static final int LIST_SIZE_MAX = 1_000_000;
+    /** Bounds the work of a new list for each character of a name. */
+    private static final int LIST_STEPS_MAX = 20_000;
 
-    private final List<Pattern> include;
-    private final List<Pattern> exclude;
+    private static final int NAME_LENGTH_MAX = 249;
 
-    private TopicSelector(List<Pattern> include, List<Pattern> exclude) {
+    private final List<BoundedRegex> include;
+    private final List<BoundedRegex> exclude;
+
+    private TopicSelector(List<BoundedRegex> include, List<BoundedRegex> exclude) {
         this.include = include;
         this.exclude = exclude;
     }
@@ -34,15 +36,39 @@ public final class TopicSelector {
         return excludedBy(topic) == null && includes(topic);
     }
 
+    /** As {@link #matches}, but true without a match if that would cost more than any topic name can. A client chooses the length of a group ID. */
+    public boolean mayMatch(String name) {
+        return (name.length() > NAME_LENGTH_MAX
+                        && (steps(include) + steps(exclude)) * name.length() > (long) LIST_STEPS_MAX * NAME_LENGTH_MAX)
+                || matches(name);
+    }
+
+    private static long steps(List<BoundedRegex> patterns) {
+        return patterns.stream().mapToLong(BoundedRegex::stepsPerCharacter).sum();
+    }
+
+    /**
+     * Compiles a list from a request. A stored list is exempt from the limit on its work, so that its mirror keeps running.
+     *
+     * @throws IllegalArgumentException as {@link #of}
+     */
+    public static List<BoundedRegex> admit(List<String> patterns) {
+        List<BoundedRegex> compiled = compile(patterns);
+        if (steps(compiled) > LIST_STEPS_MAX) {
+            throw new IllegalArgumentException(
+                    "has patterns that together are too expensive to match; use fewer or simpler ones");
+        }
+        return compiled;
+    }
+
     /** Whether it includes nothing at all. */
     public boolean isEmpty() {
         return include.isEmpty();
     }
 
     public boolean includes(String topic) {
-        for (Pattern pattern : include) {
-            // The default for groups, whose IDs can be long enough for a match to take milliseconds.
-            if (pattern.pattern().equals(".*") || pattern.matches(topic)) {
+        for (BoundedRegex pattern : include) {
+            if (pattern.matches(topic)) {
                 return true;
             }
         }
@@ -51,9 +77,9 @@ public final class TopicSelector {
 
     /** The exclude pattern that matches, or null. */
     public String excludedBy(String topic) {
-        for (Pattern pattern : exclude) {
+        for (BoundedRegex pattern : exclude) {
             if (pattern.matches(topic)) {
-                return pattern.pattern();
+                return pattern.text();
             }
         }
         return null;
@@ -61,7 +87,7 @@ public final class TopicSelector {
 
     /** Whether a word of a command can only be a topic name: no character that Kafka forbids in names. */
     public static boolean plainName(String word) {
-        if (word.isEmpty() || word.length() > 249) {
+        if (word.isEmpty() || word.length() > NAME_LENGTH_MAX) {
             return false;
         }
         for (int i = 0; i < word.length(); i++) {
@@ -79,8 +105,8 @@ public final class TopicSelector {
         return !word.equals(".") && !word.equals("..");
     }
 
-    private static List<Pattern> compile(List<String> patterns) {
-        List<Pattern> compiled = new ArrayList<>();
+    private static List<BoundedRegex> compile(List<String> patterns) {
+        List<BoundedRegex> compiled = new ArrayList<>();
         long size = 0;
         for (String pattern : patterns) {
             if (pattern.length() > PATTERN_CHARS_MAX) {
@@ -89,13 +115,14 @@ public final class TopicSelector {
             }
             try {
                 // Group names may contain line breaks.
-                compiled.add(RegexShape.compile(pattern.equals(ALL) ? ".*" : pattern, Pattern.DOTALL));
-                size += RegexShape.size(pattern);
+                BoundedRegex regex = BoundedRegex.compile(pattern.equals(ALL) ? ".*" : pattern, true);
+                compiled.add(regex);
+                size += regex.weight();
                 if (size > LIST_SIZE_MAX) {
                     throw new IllegalArgumentException(
                             "has too many patterns; replace names by patterns that match several");
                 }
-            } catch (PatternSyntaxException e) {
+            } catch (BoundedRegex.Invalid e) {
                 throw new IllegalArgumentException(
                         "bad pattern \"" + pattern + "\": " + e.getMessage()
                                 + PatternAdvice.globAsRegex(pattern)

@@ -175,7 +175,7 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
     }
 
     private static MirrorConfig parse(MirrorSpec spec) {
-        MirrorConfig config = MirrorConfig.read(spec.configs());
+        MirrorConfig config = MirrorConfig.stored(spec.configs());
         if (!config.problems().isEmpty()) {
             LOG.atError()
                     .addKeyValue("mirror", spec.name())

@@ -3,7 +3,6 @@ package io.kagami.mirror.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.google.re2j.Pattern;
 import java.util.List;
 import java.util.Optional;
 import java.util.Random;
@@ -94,10 +93,10 @@ class PatternAdviceTest {
             String pattern = random.ints(1 + random.nextInt(6), 0, tokens.size())
                     .mapToObj(tokens::get)
                     .collect(Collectors.joining());
-            Pattern compiled;
+            BoundedRegex compiled;
             try {
-                compiled = RegexShape.compile(pattern, 0);
-            } catch (com.google.re2j.PatternSyntaxException invalid) {
+                compiled = BoundedRegex.compile(pattern, false);
+            } catch (BoundedRegex.Invalid invalid) {
                 continue;
             }
             Optional<String> error = PatternAdvice.topicError(pattern);

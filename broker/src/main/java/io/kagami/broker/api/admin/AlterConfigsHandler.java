@@ -229,7 +229,7 @@ final class AlterConfigsHandler {
         if (mirror == null) {
             return Optional.empty();
         }
-        TopicSelector own = MirrorConfig.read(mirror.configs()).propertiesExclude();
+        TopicSelector own = MirrorConfig.stored(mirror.configs()).propertiesExclude();
         List<String> theirs = changes.keySet().stream()
                 .filter(key -> !own.includes(key))
                 .filter(key -> !Objects.equals(changes.get(key), topic.configs().get(key)))

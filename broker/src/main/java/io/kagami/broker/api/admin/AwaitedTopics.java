@@ -37,7 +37,7 @@ final class AwaitedTopics {
                             .anyMatch(topic -> topic.role().isForwarded()),
                     image.mirrors().values().stream()
                             .filter(mirror -> isRunning(image, mirror))
-                            .map(mirror -> MirrorConfig.read(mirror.configs()).discovery())
+                            .map(mirror -> MirrorConfig.stored(mirror.configs()).discovery())
                             .filter(Objects::nonNull)
                             .toList());
             filters = current;

@@ -1,6 +1,7 @@
 package io.kagami.broker.api.coordinators;
 
 import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.PatternLoop;
 import io.kagami.broker.api.groups.CommitHandler;
 import io.kagami.broker.api.groups.ConsumerGroupHandler;
 import io.kagami.broker.api.groups.GroupHandler;
@@ -30,9 +31,15 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class GroupApis implements AutoCloseable {
     private final GroupCoordinator coordinator;
     private final TxnCoordinator transactions;
+    private final PatternLoop patterns;
     private final Map<Short, Handler> handlers;
 
-    private GroupApis(GroupCoordinator coordinator, TxnCoordinator transactions, Map<Short, Handler> handlers) {
+    private GroupApis(
+            GroupCoordinator coordinator,
+            TxnCoordinator transactions,
+            PatternLoop patterns,
+            Map<Short, Handler> handlers) {
+        this.patterns = patterns;
         this.coordinator = coordinator;
         this.transactions = transactions;
         this.handlers = handlers;
@@ -59,7 +66,8 @@ public final class GroupApis implements AutoCloseable {
         TxnCoordinator transactions = new TxnCoordinator(
                 cluster, partitions, peers, coordinator, txnOptions.topic(), txnOptions.limits(), clocks);
         GroupHandler groups = new GroupHandler(coordinator);
-        ConsumerGroupHandler consumers = new ConsumerGroupHandler(coordinator);
+        PatternLoop patterns = new PatternLoop();
+        ConsumerGroupHandler consumers = new ConsumerGroupHandler(coordinator, patterns);
         CommitHandler commits = new CommitHandler(cluster, coordinator);
         TransactionHandler producers = new TransactionHandler(
                 transactions,
@@ -68,12 +76,13 @@ public final class GroupApis implements AutoCloseable {
                 partitions,
                 new ProducerIds(cluster),
                 new MirroredCommits(cluster.nodeId(), partitions, calls, clocks.wall()));
-        TransactionAdminHandler admin = new TransactionAdminHandler(transactions, partitions, clocks.wall());
+        TransactionAdminHandler admin = new TransactionAdminHandler(transactions, partitions, patterns, clocks.wall());
         FindCoordinatorHandler find =
                 new FindCoordinatorHandler(cluster, coordinator, transactions, options.advertised());
         return new GroupApis(
                 coordinator,
                 transactions,
+                patterns,
                 Map.ofEntries(
                         Map.entry(ApiKeys.FIND_COORDINATOR.id, find),
                         Map.entry(ApiKeys.JOIN_GROUP.id, groups::join),
@@ -106,6 +115,11 @@ public final class GroupApis implements AutoCloseable {
 
     public Map<Short, Handler> handlers() {
         return handlers;
+    }
+
+    /** The other APIs share it. */
+    public PatternLoop patterns() {
+        return patterns;
     }
 
     /** Who lets transactional records in. */
@@ -143,6 +157,7 @@ public final class GroupApis implements AutoCloseable {
     /** Before the partitions close. */
     @Override
     public void close() {
+        patterns.close();
         transactions.close();
         coordinator.close();
     }

@@ -22,6 +22,7 @@ import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsRequest;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorRecordsResponse;
 import io.kagami.protocol.MirrorMessages.VerifyMirrorTopicsResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -32,9 +33,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
@@ -44,6 +47,9 @@ import org.apache.kafka.common.protocol.Errors;
 public final class InspectionHandler {
     /** An internal topic that is created on first use, and the config that sets its replication factor. */
     public record LazyTopic(String name, String config, int replicationFactor) {}
+
+    /** Applies the patterns of a command, whose previous step may end on a network thread. */
+    static final Executor SELECTION = Tasks.blocking("topic-selection");
 
     private final Cluster cluster;
     private final List<LazyTopic> lazyTopics;
@@ -126,33 +132,42 @@ public final class InspectionHandler {
         TopicRequest topics = selection(request);
         return coordinators
                 .atCoordinator(request.mirror(), coordinator -> coordinator.check(topics, maxLagMs))
-                .thenCombine(nodes.collect(), (checked, reports) -> {
-                    List<MirrorFinding> findings = new ArrayList<>(checked.findings());
-                    if (!cluster.quorum().problem().isEmpty()) {
-                        Notice problem = StatusCode.QUORUM_UNAVAILABLE.of(
-                                cluster.quorum().problem());
-                        findings.add(FindingKind.REPLICAS.of(Severity.ERROR, problem));
-                    } else {
-                        QuorumHealth.of(cluster)
-                                .failoverRisks(cluster.image().brokers())
-                                .forEach(risk -> findings.add(FindingKind.QUORUM.of(
-                                        Severity.WARNING,
-                                        StatusCode.QUORUM_AT_RISK
-                                                .of(risk.text())
-                                                .causedBy(List.of(risk)))));
-                    }
-                    Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;
-                    FullDisks disks = fullDisks.get();
-                    FailoverDisks.check(cluster.image(), disks, request.mirror(), selected)
-                            .ifPresent(findings::add);
-                    findings.addAll(FailoverReplicas.check(
-                            cluster.image(), disks, QuorumHealth.of(cluster).down(), request.mirror(), selected));
-                    findings.addAll(FailoverReplicas.checkUncreated(cluster.image(), lazyTopics));
-                    findings.addAll(NodeCheck.findings(reports, cluster.image(), request.mirror(), selected));
-                    return checked.with(null, findings);
-                })
-                .thenCompose(checked -> scrubs.check(
-                        checked, request.mirror(), TopicSelector.of(topics.topics(), topics.exclude())::matches));
+                .thenCombineAsync(
+                        nodes.collect(),
+                        (checked, reports) -> {
+                            List<MirrorFinding> findings = new ArrayList<>(checked.findings());
+                            if (!cluster.quorum().problem().isEmpty()) {
+                                Notice problem = StatusCode.QUORUM_UNAVAILABLE.of(
+                                        cluster.quorum().problem());
+                                findings.add(FindingKind.REPLICAS.of(Severity.ERROR, problem));
+                            } else {
+                                QuorumHealth.of(cluster)
+                                        .failoverRisks(cluster.image().brokers())
+                                        .forEach(risk -> findings.add(FindingKind.QUORUM.of(
+                                                Severity.WARNING,
+                                                StatusCode.QUORUM_AT_RISK
+                                                        .of(risk.text())
+                                                        .causedBy(List.of(risk)))));
+                            }
+                            Predicate<String> selected = TopicSelector.of(topics.topics(), topics.exclude())::matches;
+                            FullDisks disks = fullDisks.get();
+                            FailoverDisks.check(cluster.image(), disks, request.mirror(), selected)
+                                    .ifPresent(findings::add);
+                            findings.addAll(FailoverReplicas.check(
+                                    cluster.image(),
+                                    disks,
+                                    QuorumHealth.of(cluster).down(),
+                                    request.mirror(),
+                                    selected));
+                            findings.addAll(FailoverReplicas.checkUncreated(cluster.image(), lazyTopics));
+                            findings.addAll(NodeCheck.findings(reports, cluster.image(), request.mirror(), selected));
+                            Set<String> names = cluster.image().topicsOf(request.mirror()).keySet().stream()
+                                    .filter(selected)
+                                    .collect(Collectors.toSet());
+                            return scrubs.check(checked.with(null, findings), request.mirror(), names::contains);
+                        },
+                        SELECTION)
+                .thenCompose(Function.identity());
     }
 
     CompletionStage<VerifyMirrorTopicsResponse> verify(MirrorTopicsRequest request) {

@@ -70,26 +70,33 @@ public final class PushHandler {
     private CompletionStage<MirrorResponse> run(
             Kind kind, MirrorTopicsRequest request, Set<Permit> permits, Access access, long timeoutMs) {
         String id = MirrorHandler.operationId(request);
-        return currentImage.get().thenCompose(image -> {
-            if (!image.mirrors().containsKey(request.mirror())) {
-                throw MirrorHandler.unknown(request.mirror());
-            }
-            if (!image.brokers().tracksDamage()) {
-                throw new Refused(
-                        Errors.UNSUPPORTED_VERSION.code(),
-                        "A push needs the same release on every node. Finish the upgrade first.");
-            }
-            boolean repeated = image.operations().of(request.mirror()).stream()
-                    .anyMatch(stored -> stored.status().id().equals(id));
-            boolean starts = kind == Kind.PUSH && !permits.contains(Permit.OFF);
-            List<String> names =
-                    repeated ? List.of() : select(request, candidates(image, request.mirror(), starts, access), starts);
-            requireSameTopics(request, image, id);
-            names.forEach(name -> authorize(name, access, kind == Kind.PUSH ? AclOperation.READ : AclOperation.ALTER));
-            return coordinators.run(
-                    request.mirror(),
-                    new OperationRequest(id, kind, new TopicRequest(names, List.of(), permits), timeoutMs));
-        });
+        return currentImage
+                .get()
+                .thenComposeAsync(
+                        image -> {
+                            if (!image.mirrors().containsKey(request.mirror())) {
+                                throw MirrorHandler.unknown(request.mirror());
+                            }
+                            if (!image.brokers().tracksDamage()) {
+                                throw new Refused(
+                                        Errors.UNSUPPORTED_VERSION.code(),
+                                        "A push needs the same release on every node. Finish the upgrade first.");
+                            }
+                            boolean repeated = image.operations().of(request.mirror()).stream()
+                                    .anyMatch(stored -> stored.status().id().equals(id));
+                            boolean starts = kind == Kind.PUSH && !permits.contains(Permit.OFF);
+                            List<String> names = repeated
+                                    ? List.of()
+                                    : select(request, candidates(image, request.mirror(), starts, access), starts);
+                            requireSameTopics(request, image, id);
+                            names.forEach(name -> authorize(
+                                    name, access, kind == Kind.PUSH ? AclOperation.READ : AclOperation.ALTER));
+                            return coordinators.run(
+                                    request.mirror(),
+                                    new OperationRequest(
+                                            id, kind, new TopicRequest(names, List.of(), permits), timeoutMs));
+                        },
+                        InspectionHandler.SELECTION);
     }
 
     /** A pattern may match other topics when its request is repeated, but a name cannot. */

@@ -1,12 +1,11 @@
 package io.kagami.broker.api.transactions;
 
-import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
 import io.kagami.broker.api.CoordinatorResponses;
+import io.kagami.broker.api.PatternLoop;
 import io.kagami.broker.api.Repeats;
 import io.kagami.broker.coordinator.Marker;
 import io.kagami.broker.coordinator.TxnCoordinator;
-import io.kagami.broker.coordinator.TxnHost;
+import io.kagami.broker.core.security.Access;
 import io.kagami.broker.core.txn.Txn;
 import io.kagami.broker.core.txn.TxnPhase;
 import io.kagami.broker.net.Session;
@@ -14,17 +13,24 @@ import io.kagami.broker.net.UnexpectedErrors;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.log.core.ProducerEntry;
-import io.kagami.mirror.core.RegexShape;
+import io.kagami.mirror.core.BoundedRegex;
+import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
+import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
@@ -52,9 +58,12 @@ import org.apache.kafka.common.protocol.Errors;
 public final class TransactionAdminHandler {
     private final TxnCoordinator transactions;
     private final Partitions partitions;
+    private final PatternLoop patterns;
     private final InstantSource clock;
 
-    public TransactionAdminHandler(TxnCoordinator transactions, Partitions partitions, InstantSource clock) {
+    public TransactionAdminHandler(
+            TxnCoordinator transactions, Partitions partitions, PatternLoop patterns, InstantSource clock) {
+        this.patterns = patterns;
         this.transactions = transactions;
         this.partitions = partitions;
         this.clock = clock;
@@ -101,56 +110,61 @@ public final class TransactionAdminHandler {
 
     public CompletionStage<ApiMessage> list(Request request, Session session) {
         ListTransactionsRequestData body = (ListTransactionsRequestData) request.body();
-        Pattern pattern;
-        try {
-            String wanted = body.transactionalIdPattern();
-            pattern = wanted == null || wanted.isEmpty() ? null : RegexShape.compile(wanted, 0);
-        } catch (PatternSyntaxException e) {
-            return CompletableFuture.completedFuture(
-                    new ListTransactionsResponseData().setErrorCode(Errors.INVALID_REGULAR_EXPRESSION.code()));
-        }
+        String pattern = body.transactionalIdPattern();
         List<String> unknown = body.stateFilters().stream()
                 .filter(name -> TxnPhase.named(name).isEmpty())
                 .toList();
-        long now = clock.millis();
-        List<CompletableFuture<ListTransactionsResponseData>> parts = new ArrayList<>();
-        for (TxnHost host : transactions.all()) {
-            parts.add(host.read(ListTransactionsResponseData.class, shard -> {
-                        ListTransactionsResponseData found = new ListTransactionsResponseData();
-                        for (Txn txn : shard.all()) {
-                            if (wanted(txn, body, now)
-                                    && (pattern == null
-                                            || pattern.matcher(txn.id()).matches())) {
-                                found.transactionStates()
-                                        .add(new ListTransactionsResponseData.TransactionState()
-                                                .setTransactionalId(txn.id())
-                                                .setProducerId(txn.producerId())
-                                                .setTransactionState(txn.phase().kafkaName()));
-                            }
-                        }
-                        return found;
-                    })
-                    .toCompletableFuture());
-        }
-        return CoordinatorResponses.orElse(
-                Tasks.all(parts).thenApply(all -> {
-                    ListTransactionsResponseData reply =
-                            new ListTransactionsResponseData().setUnknownStateFilters(unknown);
-                    all.forEach(part -> reply.transactionStates().addAll(part.transactionStates()));
-                    return reply;
-                }),
-                error -> new ListTransactionsResponseData()
-                        .setErrorCode(CoordinatorResponses.forListing(error).code()));
+        Predicate<Txn> wanted = filter(body, clock.millis());
+        return Tasks.all(transactions.all().stream()
+                        .map(host -> host.read(Txn[].class, shard -> shard.all().stream()
+                                        .filter(wanted)
+                                        .toArray(Txn[]::new))
+                                .toCompletableFuture())
+                        .toList())
+                .thenApply(parts -> parts.stream().flatMap(Stream::of).toList())
+                .thenCompose(all -> pattern == null || pattern.isEmpty()
+                        ? CompletableFuture.completedFuture(all)
+                        : matching(all, pattern, session))
+                .handle((found, failure) ->
+                        failure == null ? listed(found).setUnknownStateFilters(unknown) : notListed(failure));
     }
 
-    private static boolean wanted(Txn txn, ListTransactionsRequestData body, long now) {
-        // also of those that have ended; what has never begun counts from 1970, as in Apache Kafka
-        boolean longEnough = body.durationFilter() < 0 || now - txn.startMs() > body.durationFilter();
-        return longEnough
-                && (body.stateFilters().isEmpty()
-                        || body.stateFilters().contains(txn.phase().kafkaName()))
-                && (body.producerIdFilters().isEmpty()
-                        || body.producerIdFilters().contains(txn.producerId()));
+    /** IDs that the user may not see are left out first, so that they cannot exhaust the budget. */
+    private CompletionStage<List<Txn>> matching(List<Txn> all, String pattern, Session session) {
+        return patterns.submit(session, PatternLoop.WAIT_MS, budget -> {
+            BoundedRegex regex = BoundedRegex.compile(pattern, false);
+            Access access = session.access();
+            return all.stream()
+                    .filter(txn -> access.allows(AclOperation.DESCRIBE, AclResource.TRANSACTIONAL_ID, txn.id())
+                            && budget.matches(regex, txn.id()))
+                    .toList();
+        });
+    }
+
+    private static ListTransactionsResponseData listed(List<Txn> found) {
+        return new ListTransactionsResponseData()
+                .setTransactionStates(found.stream()
+                        .map(txn -> new ListTransactionsResponseData.TransactionState()
+                                .setTransactionalId(txn.id())
+                                .setProducerId(txn.producerId())
+                                .setTransactionState(txn.phase().kafkaName()))
+                        .toList());
+    }
+
+    private static ListTransactionsResponseData notListed(Throwable failure) {
+        Errors error = Causes.of(failure) instanceof BoundedRegex.Invalid
+                ? Errors.INVALID_REGULAR_EXPRESSION
+                : CoordinatorResponses.forListing(CoordinatorResponses.errorOf(failure));
+        return new ListTransactionsResponseData().setErrorCode(error.code());
+    }
+
+    private static Predicate<Txn> filter(ListTransactionsRequestData body, long now) {
+        Set<String> states = new HashSet<>(body.stateFilters());
+        Set<Long> producers = new HashSet<>(body.producerIdFilters());
+        // As in Kafka, an ended transaction has a duration too, and one that has never begun counts from 1970.
+        return txn -> (body.durationFilter() < 0 || now - txn.startMs() > body.durationFilter())
+                && (states.isEmpty() || states.contains(txn.phase().kafkaName()))
+                && (producers.isEmpty() || producers.contains(txn.producerId()));
     }
 
     public CompletionStage<ApiMessage> producers(Request request, Session session) {

@@ -12,7 +12,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 import org.apache.kafka.common.Uuid;
@@ -112,7 +111,7 @@ final class ClassicMembers {
                 request.rebalanceTimeoutMs() < 0 ? request.sessionTimeoutMs() : request.rebalanceTimeoutMs(),
                 null,
                 new ClassicSide(request.sessionTimeoutMs(), List.copyOf(protocols)));
-        boolean narrowed = rules.update(draft, memberId, profile, Optional.empty(), out.nowMs);
+        boolean narrowed = rules.update(draft, memberId, profile, null, out.nowMs);
         // in a group that goes back to the classic protocol with this, a member makes the next assignment
         if (draft.group().isAssigned() || !groups.becomesClassic(draft.group())) {
             rules.assign(draft, out.nowMs);

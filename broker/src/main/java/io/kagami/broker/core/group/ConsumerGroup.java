@@ -99,7 +99,10 @@ final class ConsumerGroup extends ReconciledGroup<Membership, Uuid> {
     @Override
     public NavigableSet<String> topics() {
         NavigableSet<String> all = new TreeSet<>();
-        members().forEach(seat -> all.addAll(topicsOf(seat.profile())));
+        members().forEach(seat -> all.addAll(seat.profile().topics()));
+        wantedRegexes().stream()
+                .filter(regexes::containsKey)
+                .forEach(regex -> all.addAll(regexes.get(regex).topics()));
         return all;
     }
 

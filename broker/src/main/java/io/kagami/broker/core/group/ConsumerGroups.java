@@ -14,6 +14,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -68,9 +69,11 @@ final class ConsumerGroups extends ReconciledGroups<ConsumerGroup, ConsumerDraft
     }
 
     @Override
-    Uuid keyOf(ConsumerGroup group, String topic) {
-        TopicImage known = rules.image().topics().get(topic);
-        return known == null ? null : known.id();
+    Function<String, Uuid> keysOf(ConsumerGroup group) {
+        return topic -> {
+            TopicImage known = rules.image().topics().get(topic);
+            return known == null ? null : known.id();
+        };
     }
 
     @Override
@@ -78,14 +81,13 @@ final class ConsumerGroups extends ReconciledGroups<ConsumerGroup, ConsumerDraft
         rules.remove(draft, memberIds);
     }
 
-    /** Replies with {@link ConsumerGroupHeartbeatResponseData}. */
+    /** Replies with {@link ConsumerGroupHeartbeatResponseData} or a {@link RegexLookup}. */
     Outcome heartbeat(long token, GroupShard.Heartbeat beat, long nowMs) {
         ConsumerGroupHeartbeatRequestData request = beat.request();
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs);
         try {
             HeartbeatCheck.check(request, beat.version(), rules.limits());
-            ConsumerGroupHeartbeatResponseData reply =
-                    request.memberEpoch() < JOINING ? leave(request, out) : alive(beat, out);
+            Object reply = request.memberEpoch() < JOINING ? leave(request, out) : alive(beat, out);
             return out.reply(token, reply).build();
         } catch (GroupRefusal refusal) {
             return new Outcome.Builder(request.groupId(), nowMs)
@@ -98,7 +100,7 @@ final class ConsumerGroups extends ReconciledGroups<ConsumerGroup, ConsumerDraft
         }
     }
 
-    private ConsumerGroupHeartbeatResponseData alive(GroupShard.Heartbeat beat, Outcome.Builder out) {
+    private Object alive(GroupShard.Heartbeat beat, Outcome.Builder out) {
         ConsumerGroupHeartbeatRequestData request = beat.request();
         boolean joining = request.memberEpoch() == JOINING;
         ConsumerDraft draft = draft(request.groupId(), joining);
@@ -107,7 +109,13 @@ final class ConsumerGroups extends ReconciledGroups<ConsumerGroup, ConsumerDraft
         Seat<Membership, Uuid> predecessor = draft.group().staticMember(request.instanceId());
         Seat<Membership, Uuid> before = admit(draft, memberId, request.instanceId(), request.memberEpoch(), owned);
         Membership profile = profile(before, beat);
-        boolean narrowed = rules.update(draft, memberId, profile, Optional.of(beat.visibleTopics()), out.nowMs);
+        if (beat.resolved() == null && profile.hasRegex()) {
+            Optional<RegexLookup> lookup = rules.beginLookup(draft.group(), profile.regex(), out.nowMs);
+            if (lookup.isPresent()) {
+                return lookup.get();
+            }
+        }
+        boolean narrowed = rules.update(draft, memberId, profile, beat.resolved(), out.nowMs);
         rules.assign(draft, out.nowMs);
         rules.reconcile(draft, memberId, narrowed, owned);
         if (!hasRoom(draft, before != null)) {

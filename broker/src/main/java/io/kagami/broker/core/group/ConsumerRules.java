@@ -1,7 +1,5 @@
 package io.kagami.broker.core.group;
 
-import com.google.re2j.Pattern;
-import com.google.re2j.PatternSyntaxException;
 import io.kagami.broker.core.cluster.AclTable;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.StoredGroupConfigs;
@@ -18,11 +16,11 @@ import io.kagami.broker.core.group.assign.Assignor;
 import io.kagami.broker.core.group.assign.Assignor.Subscriber;
 import io.kagami.log.core.Pause;
 import io.kagami.mirror.config.MirrorConfig;
-import io.kagami.mirror.core.RegexShape;
-import io.kagami.protocol.Printable;
+import java.util.AbstractSet;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
@@ -30,7 +28,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -39,10 +37,7 @@ import org.apache.kafka.common.protocol.Errors;
  * target, and each member is led to its target. All of it happens in a {@link ConsumerDraft}.
  */
 final class ConsumerRules {
-    /** The parser's message quotes the expression. */
-    private static final int ERROR_CHARACTERS_MAX = 2_000;
-
-    /** Between two looks through all topics for the regular expressions of one group. */
+    /** The least time between two lookups of one regex of a group. */
     private static final long REGEX_INTERVAL_MS = 2_000;
 
     /** A member learns of a change of its admission only through a heartbeat. */
@@ -51,10 +46,14 @@ final class ConsumerRules {
     private static final long HASH_START = 0xcbf29ce484222325L;
     private static final long HASH_PRIME = 0x100000001b3L;
 
-    /** When a group was last compared with the cluster's topics, and with which. */
+    /** When a regex was last looked up, and with which metadata. That is null until the result is in. */
     private record Look(Map<String, TopicImage> topics, AclTable acls, long atMs) {}
 
-    private final Map<String, Look> looks = new HashMap<>();
+    /** By group and regex. */
+    private final Map<String, Map<String, Look>> looks = new HashMap<>();
+    /** The index of the image whose topics each group was last compared with. */
+    private final Map<String, Long> compared = new HashMap<>();
+
     private final Admissions admissions;
     private ConsumerLimits limits;
     private ClusterImage image;
@@ -81,7 +80,7 @@ final class ConsumerRules {
     boolean isSynced(String groupId) {
         return image.mirrors().values().stream()
                 .anyMatch(mirror ->
-                        MirrorConfig.read(mirror.configs()).syncs().groups().matches(groupId));
+                        MirrorConfig.stored(mirror.configs()).syncs().groups().mayMatch(groupId));
     }
 
     /** What the group has set for itself. */
@@ -96,19 +95,16 @@ final class ConsumerRules {
     /** The group is gone, or what followed from the last look could not be written. */
     void forget(String groupId) {
         looks.remove(groupId);
+        compared.remove(groupId);
     }
 
     /**
      * Takes over what a member says of itself, and raises the epoch when that, or the topics, ask for another assignment.
      *
+     * @param resolved may be null
      * @return whether the member reads other topics than before
      */
-    boolean update(
-            ConsumerDraft draft,
-            String memberId,
-            Membership next,
-            Optional<Predicate<String>> visibleTopics,
-            long nowMs) {
+    boolean update(ConsumerDraft draft, String memberId, Membership next, RegexLookup.Result resolved, long nowMs) {
         Seat<Membership, Uuid> before = draft.group().member(memberId);
         String assignorBefore = draft.group().assignor(defaultAssignor());
         NavigableSet<String> topicsBefore =
@@ -120,20 +116,12 @@ final class ConsumerRules {
                 ? null
                 : before.profile().regex();
         boolean otherRegex = !Objects.equals(regexBefore, next.hasRegex() ? next.regex() : null);
-        if (otherRegex && next.hasRegex()) {
-            compiled(next.regex());
-        }
+        boolean otherMatches = next.hasRegex() && storeMatches(draft, next.regex(), otherRegex, resolved, nowMs);
         if (before == null || !before.profile().equals(next)) {
             draft.write(new Profile(draft.group().groupId(), memberId, next));
         }
-        boolean compare = compareNow(draft.group(), nowMs);
-        // A classic member brings no topic rights, so regular expressions wait for the next heartbeat of another
-        // member.
-        boolean otherMatches =
-                resolve(draft, compare && visibleTopics.isPresent(), visibleTopics.orElse(topic -> false), nowMs);
-        if (compare && visibleTopics.isEmpty() && !draft.group().wantedRegexes().isEmpty()) {
-            forget(draft.group().groupId());
-        }
+        dropRegexes(draft);
+        boolean compare = !Objects.equals(compared.put(draft.groupId(), image.index()), image.index());
         // another regular expression that brings nothing new asks for no other assignment, as in Kafka
         boolean due = otherTopics
                 || otherMatches
@@ -149,65 +137,62 @@ final class ConsumerRules {
         return otherTopics || otherRegex;
     }
 
-    /** Whether the cluster's topics have changed since the last look that a member of this group caused. */
-    private boolean compareNow(ConsumerGroup group, long nowMs) {
-        Look last = looks.get(group.groupId());
-        if (last != null) {
-            boolean early = !group.wantedRegexes().isEmpty()
-                    && !Pause.of(last.atMs(), REGEX_INTERVAL_MS).isOver(nowMs);
-            if (early
-                    || (last.topics() == image.topics()
-                            && last.acls().equals(image.security().acls()))) {
-                return false;
-            }
-        }
-        looks.put(group.groupId(), new Look(image.topics(), image.security().acls(), nowMs));
-        return true;
-    }
-
     private String defaultAssignor() {
         return limits.assignors().get(0).kafkaName();
     }
 
-    private static Pattern compiled(String regex) {
-        try {
-            return RegexShape.compile(regex, 0);
-        } catch (PatternSyntaxException e) {
-            throw new GroupRefusal(
-                    Errors.INVALID_REGULAR_EXPRESSION,
-                    "The regular expression is not valid: " + Printable.shorten(e.getMessage(), ERROR_CHARACTERS_MAX));
+    /** Empty if the group's matches are current, or were looked up a moment ago. */
+    Optional<RegexLookup> beginLookup(ConsumerGroup group, String regex, long nowMs) {
+        boolean known = group.regexes().containsKey(regex);
+        if (known) {
+            Look last = looksOf(group).get(regex);
+            if (last != null
+                    && (!Pause.of(last.atMs(), REGEX_INTERVAL_MS).isOver(nowMs)
+                            || (last.topics() == image.topics()
+                                    && last.acls().equals(image.security().acls())))) {
+                return Optional.empty();
+            }
+            looksOf(group).put(regex, new Look(null, null, nowMs));
         }
+        return Optional.of(new RegexLookup(regex, image, known));
     }
 
-    /** Looks for the topics of the regular expressions where that may bring something new; whether it did. */
-    private boolean resolve(ConsumerDraft draft, boolean compare, Predicate<String> visibleTopics, long nowMs) {
-        String groupId = draft.group().groupId();
+    private Map<String, Look> looksOf(ConsumerGroup group) {
+        return looks.computeIfAbsent(group.groupId(), id -> new HashMap<>());
+    }
+
+    /** Returns whether the matches have changed. If a refresh fails, the members that already have the regex keep their topics. */
+    private boolean storeMatches(
+            ConsumerDraft draft, String regex, boolean subscribes, RegexLookup.Result result, long nowMs) {
+        Matches known = draft.group().regexes().get(regex);
+        if (result == null
+                || !result.lookup().regex().equals(regex)
+                || (result.topics() == null && result.error() == null)) {
+            if (known == null) {
+                throw new GroupRefusal(
+                        Errors.COORDINATOR_LOAD_IN_PROGRESS, "The broker is busy with other patterns. Try again.");
+            }
+            return false;
+        }
+        if (result.error() != null && (known == null || subscribes)) {
+            throw new GroupRefusal(Errors.INVALID_REGULAR_EXPRESSION, result.error());
+        }
+        ClusterImage seen = result.lookup().image();
+        looksOf(draft.group())
+                .put(regex, new Look(seen.topics(), seen.security().acls(), nowMs));
+        if (result.error() != null || (known != null && known.topics().equals(result.topics()))) {
+            return false;
+        }
+        draft.write(new Regex(draft.groupId(), regex, new Matches(result.topics(), seen.index(), nowMs)));
+        return known != null || !result.topics().isEmpty();
+    }
+
+    private void dropRegexes(ConsumerDraft draft) {
         Set<String> wanted = draft.group().wantedRegexes();
-        dropRegexes(draft, wanted);
-        boolean other = false;
-        for (String regex : wanted) {
-            Matches known = draft.group().regexes().get(regex);
-            if (known != null && !compare) {
-                continue;
-            }
-            Pattern pattern = compiled(regex);
-            NavigableSet<String> topics = new TreeSet<>();
-            image.topics().keySet().stream()
-                    .filter(pattern::matches)
-                    .filter(visibleTopics)
-                    .forEach(topics::add);
-            if (known == null || !known.topics().equals(topics)) {
-                draft.write(new Regex(groupId, regex, new Matches(topics, image.index(), nowMs)));
-                other |= known != null || !topics.isEmpty();
-            }
-        }
-        return other;
-    }
-
-    private static void dropRegexes(ConsumerDraft draft, Set<String> wanted) {
         for (String regex : List.copyOf(draft.group().regexes().keySet())) {
             if (!wanted.contains(regex)) {
-                draft.write(new Regex(draft.group().groupId(), regex, null));
+                draft.write(new Regex(draft.groupId(), regex, null));
+                looksOf(draft.group()).remove(regex);
             }
         }
     }
@@ -227,8 +212,12 @@ final class ConsumerRules {
         return group.isRunning() == admissions.mustWait(group);
     }
 
+    boolean mustWait(Subscribers group) {
+        return admissions.mustWait(group);
+    }
+
     long hash(ReconciledGroup<?, ?> group) {
-        return admissions.mustWait(group) ? ReconciledGroup.WITHHELD : hash(group.topics());
+        return mustWait(group) ? ReconciledGroup.WITHHELD : hash(group.topics());
     }
 
     /** FNV-1a over names, ids and partition counts; 0 when none of the topics exists. */
@@ -258,15 +247,14 @@ final class ConsumerRules {
         }
         List<Subscriber> subscribers = new ArrayList<>();
         Map<Uuid, Integer> partitions = new HashMap<>();
+        Map<String, Set<Uuid>> matched = new HashMap<>();
+        group.regexes().forEach((regex, matches) -> matched.put(regex, idsOf(matches.topics(), partitions)));
         for (Seat<Membership, Uuid> seat : group.members()) {
-            Set<Uuid> topics = new HashSet<>();
-            for (String name : group.topicsOf(seat.profile())) {
-                TopicImage topic = image.topics().get(name);
-                if (topic != null && group.isRunning()) {
-                    topics.add(topic.id());
-                    partitions.put(topic.id(), topic.partitions());
-                }
-            }
+            Set<Uuid> topics = group.isRunning()
+                    ? union(
+                            matched.getOrDefault(seat.profile().regex(), Set.of()),
+                            idsOf(seat.profile().topics(), partitions))
+                    : Set.of();
             subscribers.add(new Subscriber(
                     seat.memberId(), seat.profile().instanceId(), topics, group.target(seat.memberId())));
         }
@@ -280,6 +268,35 @@ final class ConsumerRules {
             }
         }
         draft.write(new TargetEpoch(group.groupId(), new TargetStamp(group.epoch(), nowMs)));
+    }
+
+    /** The IDs of those topics that exist. Their partition counts are added to the map. */
+    private Set<Uuid> idsOf(Set<String> names, Map<Uuid, Integer> partitions) {
+        Set<Uuid> ids = new HashSet<>();
+        for (String name : names) {
+            TopicImage topic = image.topics().get(name);
+            if (topic != null) {
+                ids.add(topic.id());
+                partitions.put(topic.id(), topic.partitions());
+            }
+        }
+        return ids;
+    }
+
+    /** A view, because the memory limit counts the matches of a regex once, however many members share them. */
+    private static Set<Uuid> union(Set<Uuid> matched, Set<Uuid> named) {
+        List<Uuid> others = named.stream().filter(id -> !matched.contains(id)).toList();
+        return new AbstractSet<>() {
+            @Override
+            public Iterator<Uuid> iterator() {
+                return Stream.concat(matched.stream(), others.stream()).iterator();
+            }
+
+            @Override
+            public int size() {
+                return matched.size() + others.size();
+            }
+        };
     }
 
     /**
@@ -314,7 +331,7 @@ final class ConsumerRules {
     /** Takes members out, for good; the others get what they had. */
     void remove(ConsumerDraft draft, Set<String> memberIds) {
         memberIds.forEach(draft::remove);
-        dropRegexes(draft, draft.group().wantedRegexes());
+        dropRegexes(draft);
         draft.raise(hash(draft.group()));
         if (draft.group().members().isEmpty()) {
             // nobody waits for a target

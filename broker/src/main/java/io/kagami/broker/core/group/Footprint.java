@@ -136,6 +136,10 @@ final class Footprint {
                     + text(each.subtopologyId())
                     + names(each.sourceTopics())
                     + names(each.repartitionSinkTopics());
+            // The cached layout has entries for each internal topic.
+            bytes += NAME
+                    * (each.repartitionSinkTopics().size()
+                            + 2L * StreamsTopology.internalTopics(each).size());
             for (TopicInfo topic : StreamsTopology.internalTopics(each)) {
                 bytes += TOPIC + text(topic.name());
                 bytes += topic.topicConfigs().stream()

@@ -28,9 +28,9 @@ public record ForwardedTopics(Map<String, String> mirrors, Map<String, Predicate
                 mirrors.put(topic.name(), topic.mirror());
                 synced.computeIfAbsent(
                         topic.mirror(),
-                        name -> MirrorConfig.read(image.mirrors().get(name).configs())
+                        name -> MirrorConfig.stored(image.mirrors().get(name).configs())
                                 .syncs()
-                                .groups()::matches);
+                                .groups()::mayMatch);
             }
         }
         return mirrors.isEmpty() ? NONE : new ForwardedTopics(mirrors, synced);

@@ -20,7 +20,6 @@ import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData;
@@ -231,6 +230,7 @@ public final class GroupShard implements Shard<Outcome> {
      *
      * @param clientHost as Kafka shows it, {@code /127.0.0.1}
      * @param newId the member's id, should one be made
+     * @param resolved null at first; the shard may then reply with a {@link RegexLookup}
      */
     public record Heartbeat(
             ConsumerGroupHeartbeatRequestData request,
@@ -238,7 +238,11 @@ public final class GroupShard implements Shard<Outcome> {
             String clientId,
             String clientHost,
             String newId,
-            Predicate<String> visibleTopics) {}
+            RegexLookup.Result resolved) {
+        public Heartbeat with(RegexLookup.Result result) {
+            return new Heartbeat(request, version, clientId, clientHost, newId, result);
+        }
+    }
 
     /**
      * A StreamsGroupHeartbeat with what the connection knows.

@@ -2,6 +2,7 @@ package io.kagami.broker.core.group;
 
 import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestPartition;
 import org.apache.kafka.common.message.OffsetCommitRequestData.OffsetCommitRequestTopic;
@@ -21,7 +22,7 @@ final class MemberCommits {
     /** @param keyOf what a member must hold in order to consume a topic, or null */
     static <K> Errors mayCommit(
             ReconciledGroup<?, K> group,
-            Function<String, K> keyOf,
+            Supplier<Function<String, K>> keyOf,
             OffsetCommitRequestData request,
             short version,
             boolean transactional) {
@@ -38,7 +39,7 @@ final class MemberCommits {
             return Errors.UNSUPPORTED_VERSION;
         }
         if (epoch == seat.holding().epoch()
-                || (epoch < seat.holding().epoch() && hadAll(seat, keyOf, request, epoch))) {
+                || (epoch < seat.holding().epoch() && hadAll(seat, keyOf.get(), request, epoch))) {
             return Errors.NONE;
         }
         return seat.isClassic() || version < MEMBER_EPOCHS_FROM ? Errors.ILLEGAL_GENERATION : Errors.STALE_MEMBER_EPOCH;

@@ -6,9 +6,12 @@ import io.kagami.broker.core.group.ReconciledGroup.Seat;
 import io.kagami.broker.core.group.StreamsGroupRecord.StreamsMember;
 import io.kagami.broker.core.group.TaskKey.Role;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatResponseData.Endpoint;
@@ -56,33 +59,40 @@ final class QueryEndpoints {
 
     /** One entry for each member that has an endpoint. */
     static List<EndpointToPartitions> of(StreamsGroup group, Map<String, TopicImage> topics) {
-        Map<String, List<String>> inputs = group.topology().subtopologies().stream()
-                .collect(Collectors.toMap(Subtopology::subtopologyId, StreamsTopology::inputs));
+        Map<String, List<TopicImage>> inputs = group.topology().subtopologies().stream()
+                .collect(Collectors.toMap(Subtopology::subtopologyId, each -> inputs(each, topics)));
         return group.members().stream()
                 .filter(seat -> seat.profile().endpoint() != null)
                 .map(seat -> new EndpointToPartitions()
                         .setUserEndpoint(new Endpoint()
                                 .setHost(seat.profile().endpoint().host())
                                 .setPort(seat.profile().endpoint().port()))
-                        .setActivePartitions(partitions(seat.holding(), Role.ACTIVE, inputs, topics))
-                        .setStandbyPartitions(partitions(seat.holding(), Role.STANDBY, inputs, topics)))
+                        .setActivePartitions(partitions(seat.holding(), Role.ACTIVE, inputs))
+                        .setStandbyPartitions(partitions(seat.holding(), Role.STANDBY, inputs)))
+                .toList();
+    }
+
+    /** The largest come first, so that a member costs no more work than it has partitions. */
+    private static List<TopicImage> inputs(Subtopology subtopology, Map<String, TopicImage> topics) {
+        return StreamsTopology.inputs(subtopology).stream()
+                .map(topics::get)
+                .filter(Objects::nonNull)
+                .sorted(Comparator.comparingInt(TopicImage::partitions).reversed())
                 .toList();
     }
 
     /** A topic may have fewer partitions than its subtopology has tasks. */
     private static List<TopicPartition> partitions(
-            Holding<TaskKey> holding, Role role, Map<String, List<String>> inputs, Map<String, TopicImage> topics) {
+            Holding<TaskKey> holding, Role role, Map<String, List<TopicImage>> inputs) {
         List<TopicPartition> all = new ArrayList<>();
         holding.assigned().forEach((key, tasks) -> {
-            if (key.role() == role) {
+            if (key.role() == role && !tasks.isEmpty()) {
+                NavigableSet<Integer> numbers = new TreeSet<>(tasks.keySet());
                 inputs.getOrDefault(key.subtopology(), List.of()).stream()
-                        .map(topics::get)
-                        .filter(Objects::nonNull)
+                        .takeWhile(topic -> topic.partitions() > numbers.first())
                         .forEach(topic -> all.add(new TopicPartition()
                                 .setTopic(topic.name())
-                                .setPartitions(tasks.keySet().stream()
-                                        .filter(task -> task < topic.partitions())
-                                        .toList())));
+                                .setPartitions(List.copyOf(numbers.headSet(topic.partitions())))));
             }
         });
         return all;

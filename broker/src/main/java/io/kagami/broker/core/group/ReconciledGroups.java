@@ -12,6 +12,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Function;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -55,8 +56,8 @@ abstract class ReconciledGroups<
 
     abstract int sessionMs(G group, Seat<P, K> seat);
 
-    /** What a member must hold in order to consume the topic; null if no member can. */
-    abstract K keyOf(G group, String topic);
+    /** What a member must hold in order to consume each topic; null if no member can. */
+    abstract Function<String, K> keysOf(G group);
 
     /** Removes the members and raises the epoch. */
     abstract void removeFrom(D draft, Set<String> memberIds);
@@ -87,7 +88,7 @@ abstract class ReconciledGroups<
     /** The group must exist. */
     Errors mayCommit(OffsetCommitRequestData request, short version, boolean transactional) {
         G group = groups.get(request.groupId());
-        return MemberCommits.mayCommit(group, topic -> keyOf(group, topic), request, version, transactional);
+        return MemberCommits.mayCommit(group, () -> keysOf(group), request, version, transactional);
     }
 
     void replay(GroupRecord record) {

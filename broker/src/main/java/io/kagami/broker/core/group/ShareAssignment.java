@@ -6,10 +6,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -18,28 +20,38 @@ import java.util.stream.IntStream;
  * acknowledgements of a partition that they lose, which then waits for the lock timeout.
  */
 final class ShareAssignment {
-    private ShareAssignment() {}
+    private final List<String> order;
+    private final Map<String, Subscription> members;
+    private final Map<String, TopicImage> topics;
+    /** By topic and member, so that describing a group spreads each topic once. */
+    private final Map<String, Map<String, List<Integer>>> spread = new HashMap<>();
+
+    ShareAssignment(List<String> order, Map<String, Subscription> members, Map<String, TopicImage> topics) {
+        this.order = order;
+        this.members = members;
+        this.topics = topics;
+    }
 
     /** One member's partitions, in the order of the topic names. */
-    static Map<TopicImage, List<Integer>> of(
-            String memberId, List<String> order, Map<String, Subscription> members, Map<String, TopicImage> topics) {
+    Map<TopicImage, List<Integer>> of(String memberId) {
         Map<TopicImage, List<Integer>> assignment = new TreeMap<>(Comparator.comparing(TopicImage::name));
         for (String name : members.get(memberId).topics()) {
-            TopicImage topic = topics.get(name);
-            if (topic != null) {
-                List<String> subscribers = order.stream()
-                        .filter(each -> members.get(each).topics().contains(name))
-                        .toList();
+            if (topics.containsKey(name)) {
                 assignment.put(
-                        topic,
-                        partitions(
-                                subscribers.indexOf(memberId),
-                                subscribers.size(),
-                                topic.partitions(),
-                                name.hashCode()));
+                        topics.get(name),
+                        spread.computeIfAbsent(name, this::spread).get(memberId));
             }
         }
         return assignment;
+    }
+
+    private Map<String, List<Integer>> spread(String topic) {
+        List<String> subscribers = order.stream()
+                .filter(each -> members.get(each).topics().contains(topic))
+                .toList();
+        List<List<Integer>> shares =
+                partitions(subscribers.size(), topics.get(topic).partitions(), topic.hashCode());
+        return IntStream.range(0, subscribers.size()).boxed().collect(Collectors.toMap(subscribers::get, shares::get));
     }
 
     /**
@@ -47,10 +59,7 @@ final class ShareAssignment {
      *
      * @param seed decides who gets the remainder, so that it is not the same member in every topic
      */
-    static List<Integer> partitions(int rank, int subscribers, int partitions, int seed) {
-        if (rank >= partitions) {
-            return List.of(Math.floorMod((long) rank + seed, partitions));
-        }
+    static List<List<Integer>> partitions(int subscribers, int partitions, int seed) {
         List<Deque<Integer>> owned = new ArrayList<>();
         owned.add(new ArrayDeque<>(IntStream.range(0, partitions).boxed().toList()));
         SplittableRandom random = new SplittableRandom(seed);
@@ -72,6 +81,10 @@ final class ShareAssignment {
             }
             owned.add(taken);
         }
-        return owned.get(rank).stream().sorted().toList();
+        return IntStream.range(0, subscribers)
+                .mapToObj(rank -> rank < partitions
+                        ? owned.get(rank).stream().sorted().toList()
+                        : List.of(Math.floorMod((long) rank + seed, partitions)))
+                .toList();
     }
 }

@@ -89,10 +89,14 @@ final class ShareGroup implements Subscribers {
         return Collections.unmodifiableNavigableMap(members);
     }
 
+    List<String> order() {
+        return Collections.unmodifiableList(order);
+    }
+
     /** The members, with this one last if it is new. */
     List<String> orderWith(String memberId) {
         return members.containsKey(memberId)
-                ? Collections.unmodifiableList(order)
+                ? order()
                 : Stream.concat(order.stream(), Stream.of(memberId)).toList();
     }
 

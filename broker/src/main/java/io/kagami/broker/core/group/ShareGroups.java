@@ -1,6 +1,5 @@
 package io.kagami.broker.core.group;
 
-import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.ConsumerGroupRecord.GroupEpoch;
 import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
 import io.kagami.broker.core.shard.Allowance;
@@ -220,23 +219,18 @@ final class ShareGroups {
                 || request.memberEpoch() != epoch.epoch()
                 || request.subscribedTopicNames() != null) {
             reply.setAssignment(new ShareGroupHeartbeatResponseData.Assignment());
-            assignment(running, group, memberId, members).forEach((topic, partitions) -> reply.assignment()
-                    .topicPartitions()
-                    .add(new ShareGroupHeartbeatResponseData.TopicPartitions()
-                            .setTopicId(topic.id())
-                            .setPartitions(partitions)));
+            assignment(running, group.orderWith(memberId), members)
+                    .of(memberId)
+                    .forEach((topic, partitions) -> reply.assignment()
+                            .topicPartitions()
+                            .add(new ShareGroupHeartbeatResponseData.TopicPartitions()
+                                    .setTopicId(topic.id())
+                                    .setPartitions(partitions)));
         }
     }
 
-    private Map<TopicImage, List<Integer>> assignment(
-            boolean running, ShareGroup group, String memberId, NavigableMap<String, Subscription> members) {
-        return running
-                ? ShareAssignment.of(
-                        memberId,
-                        group.orderWith(memberId),
-                        members,
-                        rules.image().topics())
-                : Map.of();
+    private ShareAssignment assignment(boolean running, List<String> order, Map<String, Subscription> members) {
+        return new ShareAssignment(order, members, running ? rules.image().topics() : Map.of());
     }
 
     private void checkRoom(ShareGroup group, String memberId, Subscription before, Subscription next) {
@@ -293,7 +287,10 @@ final class ShareGroups {
         DescribedGroup described = new DescribedGroup().setGroupId(groupId);
         try {
             ShareGroup group = require(groupId);
-            group.members().keySet().forEach(memberId -> described.members().add(describe(group, memberId)));
+            ShareAssignment assignment = assignment(group.isRunning(), group.order(), group.members());
+            group.members()
+                    .keySet()
+                    .forEach(memberId -> described.members().add(describe(group, memberId, assignment)));
             return described
                     .setGroupState(group.state())
                     .setGroupEpoch(group.epoch().epoch())
@@ -304,7 +301,8 @@ final class ShareGroups {
         }
     }
 
-    private ShareGroupDescribeResponseData.Member describe(ShareGroup group, String memberId) {
+    private ShareGroupDescribeResponseData.Member describe(
+            ShareGroup group, String memberId, ShareAssignment assignment) {
         Subscription member = group.members().get(memberId);
         ShareGroup.Told told = group.told(memberId);
         ShareGroupDescribeResponseData.Member described = new ShareGroupDescribeResponseData.Member()
@@ -314,7 +312,7 @@ final class ShareGroups {
                 .setClientId(member.clientId())
                 .setClientHost(member.clientHost())
                 .setSubscribedTopicNames(List.copyOf(member.topics()));
-        assignment(group.isRunning(), group, memberId, group.members()).forEach((topic, partitions) -> described
+        assignment.of(memberId).forEach((topic, partitions) -> described
                 .assignment()
                 .topicPartitions()
                 .add(new ShareGroupDescribeResponseData.TopicPartitions()

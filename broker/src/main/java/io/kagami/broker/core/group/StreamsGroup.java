@@ -13,10 +13,17 @@ import io.kagami.broker.core.group.TaskKey.Role;
 import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /** A streams group (KIP-1071). Its members hold tasks, and only a member with an active task consumes. */
 final class StreamsGroup extends ReconciledGroup<StreamsMember, TaskKey> {
+    /** What follows from the topology and the topics of the image with this index. */
+    record Derived(long imageIndex, TopologyLayout layout, long topicsHash) {}
+
+    /** Null until it is needed for this topology. */
+    private Derived derived;
+
     private StreamsTopology topology = StreamsTopology.NONE;
     private int readyTopologyEpoch = StreamsEpoch.NOT_READY;
     private int standbyReplicas;
@@ -30,6 +37,7 @@ final class StreamsGroup extends ReconciledGroup<StreamsMember, TaskKey> {
     private StreamsGroup(StreamsGroup from) {
         super(from);
         this.topology = from.topology;
+        this.derived = from.derived;
         this.readyTopologyEpoch = from.readyTopologyEpoch;
         this.standbyReplicas = from.standbyReplicas;
     }
@@ -50,6 +58,7 @@ final class StreamsGroup extends ReconciledGroup<StreamsMember, TaskKey> {
             StreamsTopology next = row.value() == null ? StreamsTopology.NONE : row.value();
             grow(Footprint.topology(next) - Footprint.topology(topology));
             topology = next;
+            derived = null;
         } else if (record instanceof TargetEpoch row) {
             setTargetEpoch(row.value());
         } else if (record instanceof Profile row) {
@@ -73,6 +82,13 @@ final class StreamsGroup extends ReconciledGroup<StreamsMember, TaskKey> {
 
     StreamsTopology topology() {
         return topology;
+    }
+
+    Derived derived(long imageIndex, Supplier<Derived> compute) {
+        if (derived == null || derived.imageIndex() != imageIndex) {
+            derived = compute.get();
+        }
+        return derived;
     }
 
     int readyTopologyEpoch() {

@@ -18,6 +18,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.message.StreamsGroupDescribeResponseData.DescribedGroup;
@@ -92,12 +93,11 @@ final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsDraft, S
     }
 
     @Override
-    TaskKey keyOf(StreamsGroup group, String topic) {
-        return group.topology().subtopologies().stream()
-                .filter(each -> StreamsTopology.inputs(each).contains(topic))
-                .findFirst()
-                .map(each -> new TaskKey(Role.ACTIVE, each.subtopologyId()))
-                .orElse(null);
+    Function<String, TaskKey> keysOf(StreamsGroup group) {
+        Map<String, TaskKey> keys = new HashMap<>();
+        group.topology().subtopologies().forEach(each -> StreamsTopology.inputs(each)
+                .forEach(topic -> keys.putIfAbsent(topic, new TaskKey(Role.ACTIVE, each.subtopologyId()))));
+        return keys::get;
     }
 
     @Override

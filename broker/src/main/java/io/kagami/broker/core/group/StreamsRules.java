@@ -31,10 +31,22 @@ final class StreamsRules {
     }
 
     TopologyLayout layout(StreamsGroup group) {
-        Map<String, TopicImage> topics = rules.image().topics();
-        return new TopologyLayout(
-                group.topology(),
-                name -> topics.containsKey(name) ? topics.get(name).partitions() : 0);
+        return derived(group).layout();
+    }
+
+    private StreamsGroup.Derived derived(StreamsGroup group) {
+        long index = rules.image().index();
+        return group.derived(
+                index,
+                () -> new StreamsGroup.Derived(
+                        index,
+                        new TopologyLayout(group.topology(), this::partitionsOf),
+                        rules.hash(group.topology().topics())));
+    }
+
+    private int partitionsOf(String name) {
+        TopicImage topic = rules.image().topics().get(name);
+        return topic == null ? 0 : topic.partitions();
     }
 
     /**
@@ -82,7 +94,9 @@ final class StreamsRules {
     /** Raises the epoch if the members, the topics, the admission or the number of standbys have changed. */
     void advance(StreamsDraft draft, TopologyLayout layout, boolean membersChanged) {
         StreamsGroup group = draft.group();
-        long hash = rules.hash(group);
+        long hash = rules.mustWait(group)
+                ? ReconciledGroup.WITHHELD
+                : derived(group).topicsHash();
         int ready = layout.isReady() ? group.topology().epoch() : StreamsEpoch.NOT_READY;
         int standbys = setting(group.groupId(), GroupKey.STREAMS_STANDBYS);
         if (membersChanged

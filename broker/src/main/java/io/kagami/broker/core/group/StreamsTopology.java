@@ -49,6 +49,7 @@ public record StreamsTopology(Topology message) {
         return Stream.concat(
                         subtopology.sourceTopics().stream(),
                         subtopology.repartitionSourceTopics().stream().map(TopicInfo::name))
+                .distinct()
                 .toList();
     }
 

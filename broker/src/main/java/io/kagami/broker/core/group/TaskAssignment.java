@@ -8,6 +8,7 @@ import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -26,7 +27,13 @@ public final class TaskAssignment {
     private static final Comparator<Task> BY_PARTITION =
             Comparator.comparingInt(Task::partition).thenComparing(Task::subtopology);
 
-    public record Task(String subtopology, int partition) {}
+    /** It is comparable, so that a hash map stays fast when a client reports tasks with equal hashes. */
+    public record Task(String subtopology, int partition) implements Comparable<Task> {
+        @Override
+        public int compareTo(Task other) {
+            return BY_PARTITION.compare(this, other);
+        }
+    }
 
     /**
      * A member of the group.
@@ -39,19 +46,22 @@ public final class TaskAssignment {
 
     private static final class Instance {
         final Set<Task> tasks = new HashSet<>();
-        int members;
+        final NavigableSet<Holder> members = new TreeSet<>(
+                Comparator.<Holder>comparingInt(holder -> holder.tasks).thenComparing(holder -> holder.memberId));
 
         double load() {
-            return (double) tasks.size() / members;
+            return (double) tasks.size() / members.size();
         }
     }
 
     private static final class Holder {
+        final String memberId;
         final Instance process;
         final Map<TaskKey, Set<Integer>> target = new TreeMap<>();
         int tasks;
 
-        Holder(Instance process) {
+        Holder(String memberId, Instance process) {
+            this.memberId = memberId;
             this.process = process;
         }
     }
@@ -61,6 +71,10 @@ public final class TaskAssignment {
 
     private final Map<String, Holder> holders = new TreeMap<>();
     private final Map<String, Instance> processes = new HashMap<>();
+    private final Set<Instance> byLoad =
+            new TreeSet<>(Comparator.<Instance>comparingInt(process -> process.members.first().tasks)
+                    .thenComparingDouble(Instance::load)
+                    .thenComparing(process -> process.members.first().memberId));
     private final Map<Task, Holder> wasActive = new HashMap<>();
     private final Map<Task, List<Claim>> claims = new HashMap<>();
     /** Each member gets this many active tasks. */
@@ -70,8 +84,9 @@ public final class TaskAssignment {
 
     private TaskAssignment(List<Client> clients) {
         for (Client client : clients) {
-            Holder holder = new Holder(processes.computeIfAbsent(client.processId(), id -> new Instance()));
-            holder.process.members++;
+            Holder holder =
+                    new Holder(client.memberId(), processes.computeIfAbsent(client.processId(), id -> new Instance()));
+            holder.process.members.add(holder);
             holders.put(client.memberId(), holder);
             client.before()
                     .forEach((key, partitions) -> partitions.forEach(partition -> {
@@ -84,6 +99,7 @@ public final class TaskAssignment {
                     }));
             client.offsets().forEach((task, offset) -> claim(task, new Claim(holder, false, offset)));
         }
+        byLoad.addAll(processes.values());
         claims.values()
                 .forEach(all -> all.sort(Comparator.comparing(Claim::standby)
                         .thenComparingLong(Claim::offset)
@@ -173,18 +189,23 @@ public final class TaskAssignment {
     }
 
     private Holder leastLoaded(Task task) {
-        return holders.values().stream()
-                .filter(holder -> !holder.process.tasks.contains(task))
-                .min(Comparator.<Holder>comparingInt(holder -> holder.tasks)
-                        .thenComparingDouble(holder -> holder.process.load()))
-                .orElseThrow();
+        return byLoad.stream()
+                .filter(process -> !process.tasks.contains(task))
+                .findFirst()
+                .orElseThrow()
+                .members
+                .first();
     }
 
-    private static void give(Holder holder, Task task, Role role) {
+    private void give(Holder holder, Task task, Role role) {
+        byLoad.remove(holder.process);
+        holder.process.members.remove(holder);
         holder.target
                 .computeIfAbsent(new TaskKey(role, task.subtopology()), key -> new TreeSet<>())
                 .add(task.partition());
         holder.tasks++;
         holder.process.tasks.add(task);
+        holder.process.members.add(holder);
+        byLoad.add(holder.process);
     }
 }

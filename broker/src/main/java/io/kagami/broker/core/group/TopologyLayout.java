@@ -5,8 +5,11 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -30,6 +33,8 @@ import org.apache.kafka.common.requests.StreamsGroupHeartbeatResponse.Status;
 final class TopologyLayout {
     /** Bounds the work and the heap of one assignment. */
     static final int TASKS_MAX = 50_000;
+    /** Bounds the {@link QueryEndpoints}, which list the input partitions of every task. */
+    static final int INPUT_PARTITIONS_MAX = 200_000;
 
     private static final int NAMED_TOPICS_MAX = 3;
 
@@ -76,9 +81,9 @@ final class TopologyLayout {
         return problem == null;
     }
 
-    /** Null if it is ready. */
+    /** A copy, which the caller may change; null if it is ready. */
     StreamsGroupHeartbeatResponseData.Status problem() {
-        return problem;
+        return isReady() ? null : problem.duplicate();
     }
 
     /** The number of tasks by subtopology; empty unless it is ready. */
@@ -133,21 +138,10 @@ final class TopologyLayout {
                 .filter(topic -> topic.partitions() != 0)
                 .forEach(topic -> fixed.put(topic.name(), topic.partitions()));
         internal.putAll(fixed);
-        List<Subtopology> open = new ArrayList<>(subtopologies.values());
-        boolean progress = true;
-        while (progress) {
-            List<Subtopology> left = new ArrayList<>();
-            for (Subtopology each : open) {
-                if (!countSinks(each)) {
-                    left.add(each);
-                }
-            }
-            progress = left.size() < open.size();
-            open = left;
-        }
+        propagateCounts();
         List<String> undefined = Stream.concat(
                         repartitionTopics().map(TopicInfo::name),
-                        open.stream().flatMap(each -> each.repartitionSinkTopics().stream()))
+                        subtopologies.values().stream().flatMap(each -> each.repartitionSinkTopics().stream()))
                 .filter(topic -> !internal.containsKey(topic))
                 .distinct()
                 .sorted()
@@ -160,18 +154,43 @@ final class TopologyLayout {
         }
     }
 
-    /** Returns false if no input has a count yet. */
-    private boolean countSinks(Subtopology subtopology) {
-        int count = IntStream.concat(
+    /** Kafka passes over all subtopologies until nothing changes. This keeps its order, but visits each one once, when an input has a count. */
+    private void propagateCounts() {
+        List<Subtopology> all = List.copyOf(subtopologies.values());
+        NavigableSet<Integer> ready = new TreeSet<>();
+        Map<String, List<Integer>> readers = new HashMap<>();
+        for (int i = 0; i < all.size(); i++) {
+            if (largestInput(all.get(i)) > 0) {
+                ready.add(i);
+            }
+            for (TopicInfo input : all.get(i).repartitionSourceTopics()) {
+                readers.computeIfAbsent(input.name(), name -> new ArrayList<>()).add(i);
+            }
+        }
+        Set<Integer> reached = new HashSet<>(ready);
+        int at = 0;
+        while (!ready.isEmpty()) {
+            at = Objects.requireNonNullElse(ready.ceiling(at), ready.first());
+            ready.remove(at);
+            int count = largestInput(all.get(at));
+            for (String sink : all.get(at).repartitionSinkTopics()) {
+                if (internal.putIfAbsent(sink, count) == null) {
+                    readers.getOrDefault(sink, List.of()).stream()
+                            .filter(reached::add)
+                            .forEach(ready::add);
+                }
+            }
+        }
+    }
+
+    /** Returns 0 if no input has a count yet. */
+    private int largestInput(Subtopology subtopology) {
+        return IntStream.concat(
                         subtopology.sourceTopics().stream().mapToInt(existing),
                         subtopology.repartitionSourceTopics().stream()
                                 .mapToInt(topic -> internal.getOrDefault(topic.name(), 0)))
                 .max()
                 .orElse(0);
-        if (count > 0) {
-            subtopology.repartitionSinkTopics().forEach(topic -> internal.putIfAbsent(topic, count));
-        }
-        return count > 0;
     }
 
     private int count(String topic) {
@@ -222,6 +241,16 @@ final class TopologyLayout {
             fail(
                     Status.INCORRECTLY_PARTITIONED_TOPICS,
                     "The topology has " + total + " tasks, and the limit is " + TASKS_MAX
+                            + ". Use fewer partitions, or split the application.");
+        }
+        long inputs = subtopologies.values().stream()
+                .flatMap(each -> StreamsTopology.inputs(each).stream())
+                .mapToLong(this::count)
+                .sum();
+        if (inputs > INPUT_PARTITIONS_MAX) {
+            fail(
+                    Status.INCORRECTLY_PARTITIONED_TOPICS,
+                    "The tasks read " + inputs + " partitions, and the limit is " + INPUT_PARTITIONS_MAX
                             + ". Use fewer partitions, or split the application.");
         }
     }

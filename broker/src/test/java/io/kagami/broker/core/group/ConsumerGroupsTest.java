@@ -6,9 +6,12 @@ import io.kagami.broker.core.cluster.ConfigRecord;
 import io.kagami.broker.core.cluster.TopicRecord;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
 import io.kagami.broker.core.group.assign.Assignor;
+import io.kagami.mirror.core.BoundedRegex;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -348,5 +351,40 @@ class ConsumerGroupsTest {
                 .isEqualTo(Errors.UNSUPPORTED_ASSIGNOR);
         driver.advance(10_000);
         assertThat(driver.shard.describeConsumerGroup("g").members()).isEmpty();
+    }
+
+    @Test
+    void whileLookupsAreSkippedMembersKeepTheirTopicsAndNewExpressionsAreRetried() {
+        one.regex = "x-.*";
+        driver.createTopic("x-1", 1);
+        settle(one);
+        driver.resolver = RegexLookup::skip;
+        driver.createTopic("x-2", 1);
+        settle(one);
+        assertThat(one.partitions()).hasSize(5);
+        assertThat(driver.beat(join().setSubscribedTopicRegex("y.*")).errorCode())
+                .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS.code());
+
+        List<RegexLookup> lookups = new ArrayList<>();
+        driver.resolver = lookup -> {
+            lookups.add(lookup);
+            return lookup.resolve(BoundedRegex::matches);
+        };
+        settle(one);
+        assertThat(one.partitions()).hasSize(6);
+        assertThat(lookups).hasSize(1);
+    }
+
+    @Test
+    void aStoredExpressionBeyondTheLimitsKeepsItsTopicsAndBlocksNoOtherMember() {
+        driver.createTopic("a", 2);
+        one.regex = "a?".repeat(8_000);
+        driver.resolver = lookup -> new RegexLookup.Result(lookup, new TreeSet<>(List.of("a")), null);
+        settle(one);
+        driver.resolver = lookup -> lookup.resolve(BoundedRegex::matches);
+        driver.restart();
+        settle(one, two);
+        assertThat(one.partitions()).hasSize(3);
+        assertThat(two.partitions()).hasSize(3);
     }
 }

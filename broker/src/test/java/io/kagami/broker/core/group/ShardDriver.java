@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ClusterState;
 import io.kagami.broker.core.cluster.TopicRecord;
 import io.kagami.broker.core.shard.Allowance;
+import io.kagami.mirror.core.BoundedRegex;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -15,6 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
@@ -78,6 +80,7 @@ final class ShardDriver {
     ConsumerLimits consumerLimits = ConsumerLimits.DEFAULT;
     ClusterState image = ClusterState.EMPTY;
     Allowance allowance = Allowance.UNLIMITED;
+    Function<RegexLookup, RegexLookup.Result> resolver = lookup -> lookup.resolve(BoundedRegex::matches);
     GroupShard shard;
     long nowMs = 1_000_000;
     Errors refuseAppends = Errors.NONE;
@@ -271,10 +274,14 @@ final class ShardDriver {
     }
 
     ConsumerGroupHeartbeatResponseData beat(ConsumerGroupHeartbeatRequestData request) {
-        GroupShard.Heartbeat beat = new GroupShard.Heartbeat(
-                request, (short) 1, "client", "/127.0.0.1", "made-" + ++lastSuffix, topic -> true);
-        return ask(
-                ConsumerGroupHeartbeatResponseData.class, (s, token, now) -> s.onConsumerHeartbeat(token, beat, now));
+        GroupShard.Heartbeat beat =
+                new GroupShard.Heartbeat(request, (short) 1, "client", "/127.0.0.1", "made-" + ++lastSuffix, null);
+        Object reply = ask(Object.class, (s, token, now) -> s.onConsumerHeartbeat(token, beat, now));
+        return reply instanceof RegexLookup lookup
+                ? ask(
+                        ConsumerGroupHeartbeatResponseData.class,
+                        (s, token, now) -> s.onConsumerHeartbeat(token, beat.with(resolver.apply(lookup)), now))
+                : (ConsumerGroupHeartbeatResponseData) reply;
     }
 
     LeaveGroupResponseData leave(String groupId, String memberId, String instanceId) {

@@ -14,7 +14,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 class ShareAssignmentTest {
     private static List<List<Integer>> all(int members, int partitions, int seed) {
         return IntStream.range(0, members)
-                .mapToObj(rank -> ShareAssignment.partitions(rank, members, partitions, seed))
+                .mapToObj(rank ->
+                        ShareAssignment.partitions(members, partitions, seed).get(rank))
                 .toList();
     }
 
@@ -52,7 +53,8 @@ class ShareAssignmentTest {
         for (int rank = 0; rank < 3; rank++) {
             int total = 0;
             for (int topic = 0; topic < 300; topic++) {
-                total += ShareAssignment.partitions(rank, 3, 4, ("topic-" + topic).hashCode())
+                total += ShareAssignment.partitions(3, 4, ("topic-" + topic).hashCode())
+                        .get(rank)
                         .size();
             }
             assertThat(total).isBetween(360, 440);

@@ -5,10 +5,14 @@ import static io.kagami.broker.core.group.StreamsRequests.join;
 import static io.kagami.broker.core.group.StreamsRequests.reading;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.message.CreateTopicsRequestData.CreatableTopic;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.CopartitionGroup;
 import org.apache.kafka.common.message.StreamsGroupHeartbeatRequestData.Subtopology;
@@ -92,5 +96,61 @@ class TopologyLayoutTest {
         TopologyLayout layout = layout(Map.of(), reading("0", "t").setStateChangelogTopics(changelog("log")));
         assertThat(layout.problem().statusCode()).isEqualTo(Status.MISSING_SOURCE_TOPICS.code());
         assertThat(layout.topicsToCreate()).isEmpty();
+    }
+
+    @Test
+    void aLongChainReadsEachInputAFewTimes() {
+        AtomicInteger reads = new AtomicInteger();
+        List<String> ids = new ArrayList<>(
+                IntStream.range(0, 1_000).mapToObj(String::valueOf).collect(Collectors.toSet()));
+        Collections.reverse(ids);
+        Subtopology[] chain = new Subtopology[ids.size()];
+        for (int i = 0; i < chain.length; i++) {
+            TopicInfo input = new TopicInfo() {
+                @Override
+                public String name() {
+                    reads.incrementAndGet();
+                    return super.name();
+                }
+            };
+            chain[i] = i == 0
+                    ? reading(ids.get(i), "t")
+                    : reading(ids.get(i)).setRepartitionSourceTopics(List.of(input.setName("r" + (i - 1))));
+            chain[i].setRepartitionSinkTopics(List.of("r" + i));
+        }
+        TopologyLayout layout = new TopologyLayout(
+                new StreamsTopology(join("a", chain).topology()), topic -> topic.equals("t") ? 3 : 0);
+        assertThat(reads.get()).isBetween(chain.length, 20 * chain.length);
+        assertThat(toCreate(layout).values()).hasSize(999).containsOnly(3);
+    }
+
+    @Test
+    void theInputPartitionsAreLimitedAndARepeatedInputCountsOnce() {
+        int count = TopologyLayout.INPUT_PARTITIONS_MAX / 4;
+        Map<String, Integer> topics = Map.of("a", count, "b", count, "c", count, "d", count, "e", 1);
+        assertThat(layout(topics, reading("0", "a", "b", "c", "d", "d")).isReady())
+                .isTrue();
+        assertThat(layout(topics, reading("0", "a", "b", "c", "d", "e")).isReady())
+                .isFalse();
+    }
+
+    @Test
+    void theLayoutIsKeptUntilTheTopicsOrTheTopologyChange() {
+        ShardDriver driver = StreamsRequests.driver();
+        ConsumerRules shared = new ConsumerRules(ConsumerLimits.DEFAULT, driver.image, new Admissions());
+        StreamsRules rules = new StreamsRules(shared);
+        StreamsGroup group = new StreamsGroup("g");
+        group.replay(new StreamsGroupRecord.Topology(
+                "g", StreamsTopology.of(join("a", reading("0", "t")).topology())));
+        assertThat(rules.layout(group)).isSameAs(rules.layout(group.copy()));
+        assertThat(rules.layout(group).problem())
+                .isNotSameAs(rules.layout(group).problem());
+
+        driver.createTopic("t", 2);
+        shared.image(driver.image);
+        assertThat(rules.layout(group).tasks()).isEqualTo(Map.of("0", 2));
+        group.replay(new StreamsGroupRecord.Topology(
+                "g", StreamsTopology.of(join("a", reading("1", "t")).topology())));
+        assertThat(rules.layout(group).tasks()).isEqualTo(Map.of("1", 2));
     }
 }

@@ -1,10 +1,12 @@
 package io.kagami.mirror.config.admission;
 
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.config.AclRules;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorConfigReader;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.PatternAdvice;
+import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.credentials.SecretReuse;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -174,18 +176,29 @@ public final class ConfigAdmission {
                     "refers to a config provider, which the broker does not resolve for a mirror; the kagami command resolves it before it sends the value");
         }
         MirrorKey key = MirrorKey.byName().get(name);
-        if (key == MirrorKey.PROPERTIES_EXCLUDE) {
-            return MirrorConfigReader.syntaxError(MirrorConfigReader.entries(value)).stream()
-                    .toList();
-        }
-        if (key != MirrorKey.TOPICS_INCLUDE && key != MirrorKey.TOPICS_EXCLUDE && key != MirrorKey.PRIORITY_TOPICS) {
+        if (key == null) {
             return List.of();
         }
-        List<String> patterns = MirrorConfigReader.entries(value);
-        return MirrorConfigReader.syntaxError(patterns).isPresent()
-                ? List.of()
-                : patterns.stream()
+        List<String> patterns =
+                switch (key) {
+                    case TOPICS_INCLUDE,
+                            TOPICS_EXCLUDE,
+                            PRIORITY_TOPICS,
+                            GROUPS_INCLUDE,
+                            GROUPS_EXCLUDE,
+                            PROPERTIES_EXCLUDE -> MirrorConfigReader.entries(value);
+                    case ACLS_INCLUDE, ACLS_EXCLUDE -> AclRules.patterns(value);
+                    default -> List.of();
+                };
+        try {
+            TopicSelector.admit(patterns);
+        } catch (IllegalArgumentException e) {
+            return List.of(e.getMessage());
+        }
+        return key == MirrorKey.TOPICS_INCLUDE || key == MirrorKey.TOPICS_EXCLUDE || key == MirrorKey.PRIORITY_TOPICS
+                ? patterns.stream()
                         .flatMap(pattern -> PatternAdvice.topicError(pattern).stream())
-                        .toList();
+                        .toList()
+                : List.of();
     }
 }

@@ -27,8 +27,13 @@ final class RangeAssignment {
         Map<Uuid, List<String>> readers = new HashMap<>();
         for (Subscriber subscriber : subscribers.stream().sorted(ORDER).toList()) {
             result.put(subscriber.memberId(), new TreeMap<>());
-            subscriber.topics().forEach(topic -> readers.computeIfAbsent(topic, t -> new ArrayList<>())
-                    .add(subscriber.memberId()));
+            for (Uuid topic : subscriber.topics()) {
+                List<String> members = readers.computeIfAbsent(topic, t -> new ArrayList<>());
+                // Further members would get no partition.
+                if (members.size() < partitions.get(topic)) {
+                    members.add(subscriber.memberId());
+                }
+            }
         }
         readers.forEach((topic, members) -> {
             int share = partitions.get(topic) / members.size();

@@ -12,6 +12,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -155,5 +156,28 @@ class AssignorTest {
             assertThat(reached)
                     .allSatisfy(id -> assertThat(size(result.get(id))).isGreaterThanOrEqualTo(most - 1));
         }
+    }
+
+    /** The second case exceeds the steps of the search. */
+    @ParameterizedTest
+    @CsvSource({"2, 30000, 1", "2000, 1, 30000"})
+    void manyPartitionsOfOneMemberAreSpreadEvenly(int count, int topics, int each) {
+        Map<Uuid, Integer> partitions = new HashMap<>();
+        IntStream.range(0, topics).forEach(i -> partitions.put(new Uuid(1, i), each));
+        List<Subscriber> members = new ArrayList<>();
+        IntStream.range(0, count)
+                .forEach(i -> members.add(new Subscriber("m" + i, null, partitions.keySet(), Map.of())));
+        members.set(
+                0,
+                new Subscriber(
+                        "m0",
+                        null,
+                        partitions.keySet(),
+                        Assignor.UNIFORM
+                                .assign(members.subList(0, 1), partitions)
+                                .get("m0")));
+        assertThat(Assignor.UNIFORM.assign(members, partitions).values())
+                .extracting(AssignorTest::size)
+                .containsOnly(topics * each / count);
     }
 }
