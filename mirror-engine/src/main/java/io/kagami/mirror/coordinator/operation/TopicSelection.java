@@ -101,6 +101,10 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
         mirror.cluster().topicsOf(mirror.name()).forEach(topic -> destination.put(topic.name(), topic));
         Map<String, LocalTopic> selected = new TreeMap<>();
         List<TopicResult> refused = new ArrayList<>();
+        TopicSelector taken = selector(List.of(), exclude);
+        List<LocalTopic> candidates = destination.values().stream()
+                .filter(topic -> taken.excludedBy(topic.name()) == null)
+                .toList();
         for (String word : words) {
             boolean name = !word.equals(TopicSelector.ALL) && TopicSelector.plainName(word);
             if (name && destination.containsKey(word)) {
@@ -114,8 +118,8 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
                                         Errors.UNKNOWN_TOPIC_OR_PARTITION.code(),
                                         "the topic does not exist on the destination; check its name, or start mirroring it first"));
             } else {
-                TopicSelector pattern = selector(List.of(word), exclude);
-                List<LocalTopic> matching = destination.values().stream()
+                TopicSelector pattern = selector(List.of(word), List.of());
+                List<LocalTopic> matching = candidates.stream()
                         .filter(topic -> pattern.matches(topic.name()))
                         .toList();
                 matching.forEach(topic -> selected.put(topic.name(), topic));
@@ -127,7 +131,7 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
                 }
             }
         }
-        TopicSelector taken = selector(List.of(), exclude);
+
         List<LocalTopic> topics = selected.values().stream()
                 .filter(topic -> taken.excludedBy(topic.name()) == null)
                 .sorted(Comparator.comparing(LocalTopic::name))

@@ -167,6 +167,7 @@ public final class TopicStarter {
             List<String> words, List<String> exclude, ClusterMetadata metadata, List<TopicResult> refused) {
         Set<String> names = new LinkedHashSet<>();
         TopicSelector taken = TopicSelection.selector(List.of(), exclude);
+        Map<String, Boolean> excluded = new HashMap<>();
         for (String word : words) {
             boolean name = !word.equals(TopicSelector.ALL)
                     && (metadata.topics().containsKey(word) || TopicSelector.plainName(word));
@@ -174,12 +175,13 @@ public final class TopicStarter {
                 startByName(word, taken, metadata, names, refused);
                 continue;
             }
-            TopicSelector pattern = TopicSelection.selector(List.of(word), exclude);
+            TopicSelector pattern = TopicSelection.selector(List.of(word), List.of());
             boolean any = false;
             for (ClusterMetadata.Topic topic : metadata.topics().values()) {
                 if (topic.errorCode() == 0
                         && !topic.internal()
                         && pattern.matches(topic.name())
+                        && !excluded.computeIfAbsent(topic.name(), each -> taken.excludedBy(each) != null)
                         && byPattern(topic.name())) {
                     names.add(topic.name());
                     any = true;
