@@ -10,7 +10,7 @@ import com.google.re2j.PatternSyntaxException;
 public final class BoundedRegex {
     /** How many instructions counted repeats may add. */
     private static final int GROWTH_MAX = 8_000;
-    /** Keeps the matcher's recursion well within a thread's default stack. */
+    /** Keeps the matcher's recursion within three quarters of a thread's default stack of 1 MiB. */
     private static final int BRANCHES_MAX = 3_200;
 
     private static final int WEIGHT_MAX = 100_000;
