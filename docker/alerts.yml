@@ -31,6 +31,42 @@ groups:
           summary: "Mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
           remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and look it up in docs/operate/troubleshoot.md."
 
+      - alert: KagamiConfigHeld
+        expr: max by (job, mirror) (kagami_mirror_configs_held - kagami_mirror_topics_with_held_records) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} holds config changes of the source that would remove records."
+          remedy: "Follow docs/mirror/undo.md. The topics are in kagami mirrors describe -- {{ $labels.mirror }}."
+
+      - alert: KagamiRecordsHeld
+        expr: max by (job, mirror) (kagami_mirror_topics_with_held_records) > 0
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} may have the only copy of records in {{ $value }} topics."
+          remedy: "Follow docs/mirror/undo.md. The topics are in kagami mirrors describe -- {{ $labels.mirror }}."
+
+      - alert: KagamiSourceTopicDeleted
+        expr: sum by (job, mirror) (kagami_mirror_orphaned_partitions{reason="DELETED"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} has the only copy of {{ $value }} partitions whose source topic was deleted."
+          remedy: "Follow docs/mirror/undo.md. The topics are in kagami mirrors describe -- {{ $labels.mirror }}."
+
+      - alert: KagamiSourceTopicRecreated
+        expr: sum by (job, mirror) (kagami_mirror_orphaned_partitions{reason="RECREATED"}) > 0
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Mirror {{ $labels.mirror }} has the only copy of {{ $value }} partitions whose source topic was recreated."
+          remedy: "Follow docs/mirror/undo.md. The topics are in kagami mirrors describe -- {{ $labels.mirror }}."
+
       - alert: KagamiMirrorStalled
         expr: sum by (job, mirror, reason) (kagami_mirror_stalled_partitions) > 0
         for: 5m

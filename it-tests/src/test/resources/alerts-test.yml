@@ -167,6 +167,26 @@ tests:
         exp_samples:
           - {labels: '{alertname="KagamiCleanerFailed"}', value: 1}
 
+  - name: mistakes on the source
+    interval: 1m
+    input_series:
+      - {series: 'kagami_mirror_configs_held{job="kagami", mirror="m"}', values: 1 1 1 1 0}
+      - {series: 'kagami_mirror_topics_with_held_records{job="kagami", mirror="m"}', values: 0 0 1 1 0}
+      - {series: 'kagami_mirror_orphaned_partitions{job="kagami", mirror="m", reason="DELETED"}', values: 3 3 0 0 0}
+      - {series: 'kagami_mirror_orphaned_partitions{job="kagami", mirror="m", reason="RECREATED"}', values: 0 0 3 3 0}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 1m
+        exp_samples:
+          - {labels: '{alertname="KagamiConfigHeld"}', value: 1}
+          - {labels: '{alertname="KagamiSourceTopicDeleted"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples:
+          - {labels: '{alertname="KagamiRecordsHeld"}', value: 1}
+          - {labels: '{alertname="KagamiSourceTopicRecreated"}', value: 1}
+      - {expr: ALERTS, eval_time: 4m, exp_samples: []}
+
   - name: damage and an overdue scrub
     interval: 1m
     input_series:

@@ -11,6 +11,7 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleFlags;
 import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -25,6 +26,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Validates the topics of pause, resume and recover commands and stores their desired state. Used on the mirror's loop only. */
@@ -56,6 +58,30 @@ final class MirrorCommands {
     /** Realigns FAILED partitions. A topic without any is unchanged, which counts as success. */
     void recover(TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
 
+        if (!permits.contains(Permit.ACCEPT_CONFIG)) {
+            recheckAndRecover(selected, permits, response);
+            return;
+        }
+        mirror.onLoop(
+                syncs.previewAcceptance(selected.names()),
+                removals -> Stages.forward(
+                        Stages.<List<TopicResult>>of(results -> recheckAndRecover(selected, permits, results))
+                                .thenApply(results -> results.stream()
+                                        .map(result -> TopicResults.plus(
+                                                result,
+                                                Stream.ofNullable(removals.get(result.topic()))
+                                                        .toList()))
+                                        .toList()),
+                        response),
+                response::completeExceptionally);
+    }
+
+    private void recheckAndRecover(
+            TopicSelection selected, Set<Permit> permits, CompletableFuture<List<TopicResult>> response) {
+        if (permits.contains(Permit.DRY_RUN)) {
+            recoverNow(selected, permits, response);
+            return;
+        }
         Runnable recover =
                 () -> leaders.broadcast(LeaderCalls::recheckSource, () -> recoverNow(selected, permits, response));
         if (source.isWrongCluster()) {
@@ -72,7 +98,9 @@ final class MirrorCommands {
         List<TopicResult> results = new ArrayList<>(selected.refused());
         List<String> toChange = new ArrayList<>();
         List<String> toMirror = new ArrayList<>();
-        for (LocalTopic topic : selected.topics()) {
+        for (LocalTopic before : selected.topics()) {
+            // A pause or a stop may have been stored while the removals were counted.
+            LocalTopic topic = mirror.cluster().topic(before.name()).orElse(before);
             Verdict verdict = mirror.decide(topic, permits.contains(Permit.RECOPY) ? Command.RECOPY : Command.RECOVER);
             if (verdict.isRefused()) {
                 results.add(TopicResults.refused(topic.name(), verdict.cause()));
@@ -89,6 +117,10 @@ final class MirrorCommands {
                     nothing
                             ? "the topic is paused and was not changed; resume it, then recover any failed partitions"
                             : null));
+        }
+        if (permits.contains(Permit.DRY_RUN)) {
+            response.complete(results);
+            return;
         }
         // Partitions read the permits from this metadata record when they align.
         Set<Permit> stored = RoleFlags.ofRecover(permits);

@@ -211,7 +211,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 Command.RECOVER,
                 topics,
                 exclude,
-                pushes::recover,
+                pushed -> permits.contains(Permit.DRY_RUN)
+                        ? CompletableFuture.completedFuture(pushed.stream()
+                                .map(topic -> TopicResults.ok(topic.name()))
+                                .toList())
+                        : pushes.recover(pushed),
                 (selected, results) -> commands.recover(
                         sparesHeld ? selected.withoutHeld(mirror, topics) : selected, permits, results));
     }

@@ -36,6 +36,7 @@ import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.RemovalCount;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
@@ -391,6 +392,23 @@ public final class MirrorLeader implements LeaderCalls {
     @Override
     public CompletionStage<Map<String, LogMatch>> matchLogs(List<MirrorPartition> ids) {
         return Stages.of(result -> matcher.match(ids, result::complete));
+    }
+
+    @Override
+    public CompletionStage<RemovalCount> countRemovals(
+            Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs) {
+        RemovalCounter counter = new RemovalCounter(configs, mirror.executor().nowMs());
+        return CompletableFuture.supplyAsync(
+                () -> sourceStarts.entrySet().stream()
+                        .map(each -> counter.count(
+                                mirror.local()
+                                        .log(each.getKey())
+                                        .orElseThrow(() -> new Refused(
+                                                Errors.NOT_LEADER_OR_FOLLOWER.code(),
+                                                "the log of " + each.getKey() + " is not open")),
+                                each.getValue()))
+                        .reduce(RemovalCount.NONE, RemovalCount::plus),
+                mirror.pushes().readers());
     }
 
     /** Reads the source's metadata and the stored positions first, because the topic need not be in a mirror. */

@@ -15,6 +15,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.LogStatus;
+import io.kagami.mirror.status.RemovalCount;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
@@ -99,6 +100,13 @@ public interface LeaderCalls {
      */
     CompletionStage<TruncationPreview> previewTruncation(
             Topic topic, List<MirrorPartition> partitions, Set<Permit> permits, List<KnownCommon.Memory> sourceMemory);
+
+    /**
+     * Counts what these configs would remove from partitions of one topic. Requires format version 9.
+     *
+     * @param sourceStarts for each partition, the log start offset that it would follow
+     */
+    CompletionStage<RemovalCount> countRemovals(Map<MirrorPartition, Long> sourceStarts, Map<String, String> configs);
 
     /** Reads what the topic's stop left in each partition. */
     CompletionStage<List<StopReport>> stopReports(Topic topic);

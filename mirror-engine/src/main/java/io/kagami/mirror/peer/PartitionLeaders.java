@@ -21,6 +21,7 @@ import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.LogStatus;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.RemovalCount;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.status.TotalLag;
@@ -379,6 +380,27 @@ public final class PartitionLeaders {
             }
             then.accept(matches);
         });
+    }
+
+    /** See {@link LeaderCalls#countRemovals}. */
+    public void countRemovals(
+            Map<MirrorPartition, Long> sourceStarts,
+            Map<String, String> configs,
+            Consumer<RemovalCount> then,
+            Consumer<String> failed) {
+        call(
+                List.copyOf(sourceStarts.keySet()),
+                WORK_TIMEOUT_MS,
+                (peer, led) -> peer.countRemovals(
+                        led.stream().collect(Collectors.toMap(id -> id, sourceStarts::get)), configs),
+                responses -> responses.stream()
+                        .filter(response -> response.failure() != null)
+                        .findFirst()
+                        .ifPresentOrElse(
+                                response -> failed.accept(response.reason()),
+                                () -> then.accept(responses.stream()
+                                        .map(Response::value)
+                                        .reduce(RemovalCount.NONE, RemovalCount::plus))));
     }
 
     public void previewTruncation(

@@ -274,6 +274,11 @@ public final class Syncs {
         configs.soon();
     }
 
+    /** See {@link AcceptancePreview}. */
+    public CompletableFuture<Map<String, Notice>> previewAcceptance(List<String> topics) {
+        return new AcceptancePreview(mirror, source, leaders, configSync).of(topics);
+    }
+
     /** Applies the held config changes of these topics. */
     public void acceptConfigs(Collection<String> topics) {
         configSync.accept(topics);

@@ -232,6 +232,10 @@ public enum StatusCode {
             config(
                     "held until it is undone (docs/mirror/undo.md), or `kagami mirrors recover {mirror} --topics {topic} --accept-config` deletes the held records: {change}")),
     CONFIG_NOT_APPLIED(config("held and not applied: {change}")),
+    ACCEPT_REMOVES("accepting the held changes removes {records} of the present records, without salvage"),
+    ACCEPT_REMOVES_AT_MOST(
+            "accepting the held changes removes up to {records} of the present records, without salvage"),
+    ACCEPT_NOT_COUNTED("accepting the held changes removes records that could not be counted: {reason}"),
     CONFIGS_DENIED(
             config("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)"),
             Remedy.ALLOW_DESCRIBE_CONFIGS),

@@ -139,7 +139,19 @@ public final class MirrorHandler {
                 Permit.TRUNCATE_LOCAL,
                 Permit.FROM_SCRATCH,
                 Permit.RECOPY,
-                Permit.ACCEPT_CONFIG);
+                Permit.ACCEPT_CONFIG,
+                Permit.DRY_RUN);
+        if (permits.contains(Permit.DRY_RUN) && !permits.equals(Set.of(Permit.DRY_RUN, Permit.ACCEPT_CONFIG))) {
+            throw new Refused(
+                    Errors.INVALID_REQUEST.code(),
+                    "A dry run of recover needs the option accept-config, and no other.");
+        }
+        // An earlier coordinator would run the command.
+        if (permits.contains(Permit.DRY_RUN) && !cluster.image().brokers().hasFormat9()) {
+            throw new Refused(
+                    Errors.INVALID_REQUEST.code(),
+                    "A dry run of recover needs the same release on every node. Finish the upgrade first.");
+        }
         return sorted(engine.recover(request.mirror(), request.topics(), request.exclude(), permits));
     }
 

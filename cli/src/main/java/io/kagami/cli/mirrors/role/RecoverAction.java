@@ -3,6 +3,7 @@ package io.kagami.cli.mirrors.role;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.mirrors.action.Change;
 import io.kagami.cli.mirrors.action.Confirmation;
+import io.kagami.cli.mirrors.action.MirrorResult;
 import io.kagami.cli.mirrors.action.TopicsAction;
 import io.kagami.cli.mirrors.action.TruncationOptions;
 import io.kagami.cli.mirrors.report.MirrorRows;
@@ -10,12 +11,17 @@ import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
+import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import picocli.CommandLine.Command;
@@ -43,6 +49,11 @@ public final class RecoverAction extends TopicsAction {
             description = "Apply the source's pending changes to retention or cleanup.policy. May delete data.")
     private boolean acceptConfig;
 
+    @Option(
+            names = "--dry-run",
+            description = "Count the records that --accept-config would remove, and change nothing.")
+    private boolean dryRun;
+
     @Mixin
     private Confirmation confirmation;
 
@@ -62,12 +73,21 @@ public final class RecoverAction extends TopicsAction {
     @Override
     protected int run() {
         selection.requireTopics();
+        if (dryRun) {
+            require(
+                    acceptConfig && truncation.options().isEmpty(),
+                    "--dry-run needs --accept-config, and no option that truncates");
+            try (Wire wire = connect()) {
+                return MirrorResult.ofTopics(this, mirror, true).print(countRemovals(wire), kind().verb());
+            }
+        }
         if (!options().isEmpty() && confirmation.isNeeded(this)) {
             Predicate<String> selected = selection.filter();
             String effects = options().stream()
-                    .map(option ->
-                            "--" + option + ": " + spec.findOption(option).description()[0])
-                    .collect(Collectors.joining(" "));
+                            .map(option -> "--" + option + ": "
+                                    + spec.findOption(option).description()[0])
+                            .collect(Collectors.joining(" "))
+                    + (acceptConfig ? removals() : "");
             Confirmation.preview(this, Confirmation.PREVIEW_TIME, wire -> wire.describeMirrors(List.of(mirror)))
                     .map(mirrors -> MirrorRows.only(mirrors, selected, false).get(0))
                     .ifPresent(described -> {
@@ -83,7 +103,34 @@ public final class RecoverAction extends TopicsAction {
         return super.run();
     }
 
-    /** The request has no dry run, so this shows the failures and the held configs that the options apply to. */
+    private MirrorResponse countRemovals(Wire wire) {
+        return wire.mirrors(
+                PrivateApi.RECOVER_MIRROR_TOPICS,
+                selection.request(mirror, List.of("accept-config", "dry-run")),
+                MirrorResponse.class);
+    }
+
+    /** One sentence with the total of the dry run, which an earlier broker refuses. */
+    private String removals() {
+        Optional<MirrorResponse> response = Confirmation.preview(this, Confirmation.PREVIEW_TIME, this::countRemovals)
+                .filter(found -> found.errorCode() == 0);
+        List<Notice> causes = response.stream()
+                .flatMap(found -> found.topics().stream())
+                .flatMap(topic -> topic.causes().stream())
+                .toList();
+        if (response.isEmpty() || causes.stream().anyMatch(cause -> cause.is(StatusCode.ACCEPT_NOT_COUNTED))) {
+            return " The records that it removes could not be counted; --dry-run shows why.";
+        }
+        long records = causes.stream()
+                .filter(cause -> cause.is(StatusCode.ACCEPT_REMOVES) || cause.is(StatusCode.ACCEPT_REMOVES_AT_MOST))
+                .mapToLong(cause -> Long.parseLong(cause.values().get("records")))
+                .sum();
+        boolean bound = causes.stream().anyMatch(cause -> cause.is(StatusCode.ACCEPT_REMOVES_AT_MOST));
+        return " It removes " + (bound ? "up to " : "") + Numbers.count(records)
+                + " of the present records, without salvage.";
+    }
+
+    /** Shows the failures and the held configs that the options apply to. */
     private Answer preview(MirrorDescription described) {
         List<TopicSummary> failed = TopicSummary.all(described).stream()
                 .filter(topic -> !topic.failures().isEmpty())

@@ -13,6 +13,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.client.AnswerLost;
 import io.kagami.protocol.client.UnsupportedApi;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -145,6 +146,23 @@ class ConfirmationTest {
         assertThat(run("push m --topics t", "y")).isOne();
         assertThat(shell.err()).contains(PrivateApi.PUSH_MIRROR_TOPICS.name());
         assertThat(previews).isEmpty();
+        assertThat(changes()).isZero();
+    }
+
+    @Test
+    void anAcceptanceShowsItsCountFirst() {
+        shell.cluster.answers.put(
+                PrivateApi.RECOVER_MIRROR_TOPICS,
+                new MirrorResponse(
+                        (short) 0,
+                        null,
+                        List.of(TopicResult.of("t", Errors.NONE, StatusCode.ACCEPT_REMOVES.of(937))),
+                        List.of()));
+        assertThat(run("recover m --topics t --accept-config", "n")).isOne();
+        assertThat(run("recover m --topics t --accept-config --dry-run", "y")).isZero();
+        assertThat(shell.out()).contains("937");
+        assertThat(run("recover m --topics t --recopy --dry-run", "y")).isEqualTo(2);
+        assertThat(previews).singleElement().asString().contains("937");
         assertThat(changes()).isZero();
     }
 }

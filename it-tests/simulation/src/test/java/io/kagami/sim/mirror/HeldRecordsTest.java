@@ -20,6 +20,7 @@ import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A config mistake on the source. Each test begins with 30 mirrored records of three keys, in batches of three. */
@@ -121,11 +122,16 @@ class HeldRecordsTest extends PartitionScenarios {
         return count;
     }
 
+    private double gauge(String name) {
+        return world.world.node(1).mirrorGauge(name);
+    }
+
     private void assertHeld() {
         append(1);
         settle();
         assertThat(copy().end()).isEqualTo(source.end);
         assertThat(readable()).isEqualTo(30);
+        assertThat(gauge("configs.held")).isPositive();
         assertThat(health().held()).anyMatch(notice -> notice.is(StatusCode.CONFIG_HELD));
         assertThat(world.operator.check("t0").findings())
                 .anyMatch(finding -> finding.notice().is(StatusCode.CONFIG_HELD));
@@ -133,6 +139,8 @@ class HeldRecordsTest extends PartitionScenarios {
 
     private void assertNotHeld() {
         assertThat(health().held()).isEmpty();
+        assertThat(gauge("configs.held")).isZero();
+        assertThat(gauge("topics.with.held.records")).isZero();
         assertThat(world.topic("t0").configs()).isEqualTo(original);
     }
 
@@ -280,8 +288,50 @@ class HeldRecordsTest extends PartitionScenarios {
                 deleteByMistake(30);
             }
             assertHeld();
+            assertThat(gauge("topics.with.held.records")).isOne();
             world.run(45_000);
             assertNotHeld();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "cleanup.policy, compact, 0, 27, 3",
+        "retention.ms, 1000, 0, 30, 1",
+        "retention.ms, 900000, 16, 16, 1",
+        "retention.bytes, 0, 0, 30, 1"
+    })
+    void anAcceptanceRemovesWhatItsDryRunHasCounted(
+            String key, String value, long sourceStart, long removed, int nodes) {
+        simulate(nodes, Map.of(), () -> {
+            change(Map.of(key, value));
+            source.trim(sourceStart);
+            Notice count = StatusCode.ACCEPT_REMOVES.of(removed);
+            assertThat(causes(world.operator.recover("t0", Permit.ACCEPT_CONFIG, Permit.DRY_RUN)))
+                    .containsExactly(count);
+            settle();
+            assertThat(readable()).isEqualTo(30);
+
+            assertThat(causes(world.operator.recover("t0", Permit.ACCEPT_CONFIG)))
+                    .containsExactly(count);
+            source.put(new SimpleRecord(world.source.env.wallMs(), new byte[] {9}, new byte[1]));
+            settle();
+            assertThat(readable()).isEqualTo(30 - removed);
+            original = Map.of(key, value);
+            assertNotHeld();
+        });
+    }
+
+    @Test
+    void anAcceptanceDoesNotCoverALaterChange() {
+        simulate(1, Map.of(), () -> {
+            change(Map.of("retention.ms", "900000"));
+            world.source.configsError = Errors.UNKNOWN_SERVER_ERROR;
+            ok(world.operator.recover("t0", Permit.ACCEPT_CONFIG));
+            change(SHORT);
+            assertHeld();
+            world.source.configsError = Errors.NONE;
+            assertHeld();
         });
     }
 }

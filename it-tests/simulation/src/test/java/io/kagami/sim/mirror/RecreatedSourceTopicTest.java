@@ -4,9 +4,11 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.status.StatusCode;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -105,7 +107,32 @@ class RecreatedSourceTopicTest extends PartitionScenarios {
             world.source.groups.committed.clear();
             world.run(240_000);
             assertThat(status().error()).isEqualTo(StatusCode.TOPIC_DELETED.of());
+            assertThat(orphans("DELETED")).isOne();
+            assertThat(world.operator.check("t0").findings())
+                    .anyMatch(finding -> finding.notice().is(StatusCode.TOPIC_DELETED));
+            world.source.create("t0", 1);
+            world.run(65_000);
+            assertThat(List.of(orphans("DELETED"), orphans("RECREATED"))).containsExactly(0.0, 1.0);
             assertFailsOverUnchanged(source.end);
+            assertThat(orphans("RECREATED")).isZero();
         });
+    }
+
+    @Test
+    void aTopicThatIsResumedAfterItsRecreationFailsOver() {
+        simulate(() -> {
+            begin(true);
+            long endOffset = source.end;
+            ok(world.operator.pause("t0"));
+            create(true, 1, 5);
+            world.operator.resume("t0");
+            awaitPermanentFailure();
+            world.operator.recover("t0");
+            assertFailsOverUnchanged(endOffset);
+        });
+    }
+
+    private double orphans(String reason) {
+        return world.world.node(1).mirrorGauge("orphaned.partitions", "reason", reason);
     }
 }

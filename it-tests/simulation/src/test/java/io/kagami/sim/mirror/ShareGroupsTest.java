@@ -163,6 +163,20 @@ class ShareGroupsTest {
     }
 
     @Test
+    void theProgressInARecreatedTopicDoesNotReachTheOldCopy() {
+        simulateWhole(() -> {
+            acceptOnSource(0, 10);
+            input = world.source.create("tin", 1).partitions.get(0);
+            input.appendBatch(25, 10);
+            world.source.shares.clear();
+            acceptOnSource(0, 25);
+            failOver(Permit.LATEST_OFFSETS);
+
+            assertThat(pending()).isEqualTo(offsets(10, 30));
+        });
+    }
+
+    @Test
     void aShareCoordinatorThatFailsFirstRewindsNothing() {
         simulateWhole(() -> {
             acceptOnSource(0, 20);

@@ -8,6 +8,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.LongNames;
@@ -118,7 +119,8 @@ class SyncTest {
             world.source.configs.put("t0", Map.of("retention.ms", "600000", "max.message.bytes", "7700"));
             world.run(ROUND_MS);
             assertThat(world.topic("t0").configs())
-                    .isEqualTo(Map.of("retention.ms", "900000", "max.message.bytes", "7700"));
+                    .isEqualTo(Map.of(
+                            "retention.ms", "900000", "max.message.bytes", "7700", RetentionRules.START_HELD, "true"));
             MirrorSync held = world.operator.sync("configs");
             assertThat(held.state()).isEqualTo("CONFIG_HELD");
             assertThat(held.details().differences())
@@ -140,7 +142,8 @@ class SyncTest {
             assertThat(world.topic("t0").configs()).isEqualTo(Map.of("retention.ms", "-1"));
             world.source.defaults.put("retention.ms", "604800000"); // The destination has the same default.
             world.run(ROUND_MS);
-            assertThat(world.topic("t0").configs()).isEqualTo(Map.of("retention.ms", "-1"));
+            assertThat(world.topic("t0").configs())
+                    .isEqualTo(Map.of("retention.ms", "-1", RetentionRules.START_HELD, "true"));
         });
     }
 

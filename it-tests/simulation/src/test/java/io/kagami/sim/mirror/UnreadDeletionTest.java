@@ -227,6 +227,7 @@ class UnreadDeletionTest extends PartitionScenarios {
             begin();
             commit(GROUP, 0);
             deleteBelow(1);
+            world.run(60_000); // The log start offset survives the crash only after a checkpoint.
             replaceWithFile(file(world.ledger().get(0)).getParent());
             source.trim(10);
             world.run(SETTLE_MS);

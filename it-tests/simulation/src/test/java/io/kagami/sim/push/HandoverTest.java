@@ -10,6 +10,7 @@ import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.status.PushState;
@@ -364,5 +365,27 @@ class HandoverTest {
         world.mirror.restartAll();
         assertThat(world.awaitHandover()).isTrue();
         return crashed;
+    }
+
+    @Test
+    void aHoldEndsWhenAHandoverHasReturnedItsRecords() {
+        PushWorld.simulate(world -> {
+            world.mirrorTopic();
+            world.source.configs.get(TOPIC).put("retention.ms", "600000");
+            world.log(0).trim(world.log(0).end);
+            world.mirror.run(10_000);
+            world.source.configs.get(TOPIC).remove("retention.ms");
+            world.drain();
+            assertThat(world.mirror.topic(TOPIC).configs()).containsKey(RetentionRules.START_HELD);
+
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            world.handOver();
+            world.mirror.run(10_000);
+
+            assertThat(world.log(0).start).isZero();
+            assertThat(world.mirror.log(TOPIC, 0).start()).isZero();
+            assertThat(world.mirror.topic(TOPIC).configs()).doesNotContainKey(RetentionRules.START_HELD);
+            assertThat(world.operator.describe().health().held()).isEmpty();
+        });
     }
 }

@@ -6,8 +6,10 @@ import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.SourceLoss;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
@@ -226,7 +228,7 @@ public final class PendingStop {
             return verdict.cause();
         }
         List<String> which = statuses.of(topic.name()).stream()
-                .filter(part -> part.state() == null || part.state().unsettled())
+                .filter(part -> part.state() == null || needsAlignment(part.state()))
                 .map(part -> part.id().partition() + " ("
                         + part.stateName()
                         + (part.state() == null || part.state().error() == null
@@ -235,6 +237,11 @@ public final class PendingStop {
                         + ")")
                 .toList();
         return which.isEmpty() ? null : StatusCode.STOP_OF_UNALIGNED.of(Texts.some(which));
+    }
+
+    /** The copy of a deleted or recreated topic has nothing left to align with. */
+    private static boolean needsAlignment(PartitionState state) {
+        return state.unsettled() && (SourceLoss.of(state).isEmpty() || Lifecycle.mayHaveForeignRecords(state));
     }
 
     private static boolean isRefilling(MirrorContext mirror, LocalTopic topic, PartitionStatus part) {

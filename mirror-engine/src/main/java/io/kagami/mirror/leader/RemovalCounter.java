@@ -1,0 +1,146 @@
+package io.kagami.mirror.leader;
+
+import io.kagami.log.LogSlice;
+import io.kagami.log.LogView;
+import io.kagami.mirror.ports.LocalPushes.LeaderLog;
+import io.kagami.mirror.status.RemovalCount;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.CommitFilter;
+import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.records.RecordView;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.kafka.common.message.FetchResponseData.AbortedTransaction;
+import org.apache.kafka.common.utils.Utils;
+
+/**
+ * Counts the committed records of one topic that retention and compaction may remove now. Both work on whole segments,
+ * so the records go only as their segments roll. It blocks on the disk, and is used by one thread at a time.
+ */
+final class RemovalCounter {
+    private static final int READ_BYTES = 1 << 20;
+    private static final int INFLATED_BYTES_MAX = 16 << 20;
+    private static final int KEYS_MAX = 200_000;
+
+    private final Map<String, String> configs;
+    private final long nowMs;
+    /** For all partitions together. Each offset that is not read counts as a record. */
+    private long bytesLeft = 256 << 20;
+
+    /** @param configs the effective values of {@link io.kagami.mirror.core.config.RetentionRules#CLEANING_KEYS} */
+    RemovalCounter(Map<String, String> configs, long nowMs) {
+        this.configs = configs;
+        this.nowMs = nowMs;
+    }
+
+    /** @param sourceStart the log start offset that the log would follow */
+    RemovalCount count(LeaderLog log, long sourceStart) {
+        LogView view = log.view();
+        long startOffset =
+                Math.min(log.lastStableOffset(), Math.max(sourceStart, hasPolicy("delete") ? retainedOffset(view) : 0));
+        long lagMs = number("min.compaction.lag.ms");
+        long compactedEnd = !hasPolicy("compact") ? 0 : lagMs == 0 ? view.endOffset() : youngerThan(view, lagMs);
+        Scan scan = new Scan(view, startOffset, Math.max(startOffset, Math.min(compactedEnd, log.lastStableOffset())));
+        while (scan.offset < scan.endOffset && bytesLeft > 0) {
+            scan.read();
+        }
+        long unread = Math.max(0, scan.endOffset - scan.offset);
+        // Each unread record can remove itself and, as a tombstone, one that was read.
+        long survivors = Math.max(0, scan.liveKeys.size() - unread);
+        return new RemovalCount(scan.records + unread - survivors, unread == 0 && !scan.overflowed);
+    }
+
+    private boolean hasPolicy(String policy) {
+        return configs.get("cleanup.policy").contains(policy);
+    }
+
+    private long number(String key) {
+        return Long.parseLong(configs.get(key));
+    }
+
+    private long retainedOffset(LogView view) {
+        long bytes = number("retention.bytes");
+        long low = view.startOffset();
+        long high = bytes < 0 ? low : view.endOffset();
+        while (low < high) {
+            long middle = high - (high - low) / 2;
+            if (view.sizeFrom(middle) >= bytes) {
+                low = middle;
+            } else {
+                high = middle - 1;
+            }
+        }
+        long bySize = low == view.startOffset() ? low : view.endIfTruncated(low);
+        return number("retention.ms") < 0 ? bySize : Math.max(bySize, youngerThan(view, number("retention.ms")));
+    }
+
+    private long youngerThan(LogView view, long ageMs) {
+        try (LogSlice first = view.batchAtOrAfter(Math.max(0, nowMs - ageMs)).orElse(null)) {
+            return first == null ? view.endOffset() : first.firstBatchOffset();
+        }
+    }
+
+    /** Every record below the new start offset goes. From there to the end offset, the latest value of each key stays. */
+    private final class Scan {
+        private final LogView view;
+        private final long startOffset;
+        private final long endOffset;
+        private final Set<UUID> liveKeys = new HashSet<>();
+        private long offset;
+        private long records;
+        private boolean overflowed;
+
+        Scan(LogView view, long startOffset, long endOffset) {
+            this.view = view;
+            this.startOffset = startOffset;
+            this.endOffset = endOffset;
+            this.offset = view.startOffset();
+        }
+
+        void read() {
+            try (LogSlice slice =
+                    view.readVerified(offset, endOffset, READ_BYTES, true).orElse(null)) {
+                if (slice == null) {
+                    offset = endOffset;
+                    return;
+                }
+                bytesLeft -= slice.sizeInBytes();
+                CommitFilter filter = new CommitFilter(view.abortedIn(slice).stream()
+                        .map(aborted -> new AbortedTransaction()
+                                .setProducerId(aborted.producerId())
+                                .setFirstOffset(aborted.firstOffset()))
+                        .toList());
+                for (BatchView batch : RecordBatches.of(slice.readInto(ByteBuffer.allocate(slice.sizeInBytes())))) {
+                    if (filter.isCommitted(batch)) {
+                        batch.forEach(INFLATED_BYTES_MAX, this::add);
+                    }
+                    offset = batch.lastOffset() + 1;
+                }
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+
+        private void add(RecordView record) {
+            if (record.offset() < offset || record.offset() >= endOffset) {
+                return;
+            }
+            records++;
+            if (record.offset() >= startOffset && record.key() != null) {
+                UUID key = UUID.nameUUIDFromBytes(Utils.toArray(record.key()));
+                if (record.value() == null) {
+                    liveKeys.remove(key);
+                } else if (liveKeys.size() < KEYS_MAX) {
+                    liveKeys.add(key);
+                } else {
+                    overflowed = true;
+                }
+            }
+        }
+    }
+}
