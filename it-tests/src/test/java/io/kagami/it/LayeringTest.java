@@ -17,6 +17,7 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import io.kagami.it.support.Checkout;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -248,6 +249,70 @@ class LayeringTest {
                     default -> false;
                 }))
                 .check(MAIN);
+    }
+
+    /** The digest is included, because recovery moves the log start to it. The offline trim runs while there is no broker. */
+    @Test
+    void onlyTheRecordRemoverShortensALog() {
+        Map<String, List<String>> shortening = Map.of(
+                "PartitionLog",
+                        List.of(
+                                "truncateTo",
+                                "restartAt",
+                                "advanceStart",
+                                "deleteBelow",
+                                "keepDigest",
+                                "retain",
+                                "compact"),
+                "LogIntegrity", List.of("repair"),
+                "LogDirectory", List.of("detach"));
+        shortening.forEach((type, methods) -> methods.forEach(method -> assertThat(usersOutsideStorage(type, method))
+                .as("%s.%s", type, method)
+                .containsExactly("RecordRemover")));
+        assertThat(usersOutsideStorage("LogDirectory", "delete|setAside")).isEmpty();
+        assertThat(usersOutsideStorage("segment.Segment", ".*")).isEmpty();
+        assertThat(usersOutsideStorage("OfflineTrim", "apply")).containsExactly("FreeSpaceCommand");
+    }
+
+    /** Storage must not offer another way to the same methods. */
+    @Test
+    void withinStorageOnlyALogShortensItself() {
+        assertThat(users("PartitionLog", "truncateTo|restartAt|advanceStart|deleteBelow|retain|compact")
+                        .map(JavaClass::getSimpleName))
+                .containsOnly("RecordRemover", "PartitionLog", "SegmentedLog");
+        assertThat(users("SegmentChain", "cutAt|restartAt|dropBelow|delete|replace")
+                        .map(JavaClass::getSimpleName))
+                .containsOnly("SegmentedLog");
+    }
+
+    /** The cleaner reaches this method only through a method reference. */
+    @Test
+    void aMethodReferenceCountsAsAUse() {
+        assertThat(accessors("io.kagami.broker.partition.RecordRemover", "compact")
+                        .map(JavaClass::getSimpleName))
+                .containsExactly("LogUpkeep");
+    }
+
+    private static Stream<String> usersOutsideStorage(String storageType, String methods) {
+        return users(storageType, methods)
+                .filter(c -> !inside(c, "io.kagami.log"))
+                .map(JavaClass::getSimpleName);
+    }
+
+    private static Stream<JavaClass> users(String storageType, String methods) {
+        return accessors("io.kagami.log." + storageType, methods);
+    }
+
+    /** The top-level classes that call or reference such a method, on the type or on a subtype. */
+    private static Stream<JavaClass> accessors(String type, String methods) {
+        Set<JavaClass> owners = new HashSet<>(MAIN.get(type).getAllSubclasses());
+        owners.add(MAIN.get(type));
+        return MAIN.stream()
+                .flatMap(c -> c.getCodeUnitAccessesFromSelf().stream())
+                .filter(access -> owners.contains(access.getTargetOwner())
+                        && access.getName().matches(methods))
+                .map(access -> outermost(access.getOriginOwner()))
+                .distinct();
     }
 
     @Test

@@ -1,5 +1,7 @@
 package io.kagami.log;
 
+import io.kagami.log.core.Removal.Extent;
+
 /**
  * Offsets of which a log has no intact batches.
  *
@@ -21,6 +23,11 @@ public record DamagedRange(long startOffset, long endOffset, long affectedOffset
 
     static DamagedRange pending(long startOffset, long endOffset) {
         return new DamagedRange(startOffset, endOffset, startOffset, State.PENDING);
+    }
+
+    /** What the scrub and the ledger report. Damage between two adjacent offsets counts as one. */
+    public Extent extent() {
+        return new Extent(affectedOffset, Math.max(startOffset + 1, endOffset));
     }
 
     public boolean isPending() {

@@ -11,10 +11,12 @@ import io.kagami.log.clean.PlainRewriter;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.repair.Donor;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -405,6 +407,48 @@ class LogRepairTest {
                 .isOne();
         assertThat(offsets(damaged)).hasSize(20);
         assertThat(damaged.view().damage()).isEmpty();
+    }
+
+    @Test
+    void aRecreatedCopyWithTheSameOffsetsAndEpochsSuppliesNothing() throws Exception {
+        RepairedLog damaged = replica(COMPACTED, 0);
+        RepairedLog recreated = replica(COMPACTED, 0);
+        recreated.log().restartAt(0);
+        for (int i = 0; i < 20; i++) {
+            recreated.log().append(Keyed.batch().put("other" + i, "y").build(), 0);
+        }
+        damaged.flip(5, RECORD);
+        damaged.scrub();
+        damaged.repair(new Audited(asSource(recreated)));
+
+        assertThat(CompactedView.uncommitted(damaged.view()))
+                .hasSize(19)
+                .isSubsetOf(CompactedView.uncommitted(replica(COMPACTED, 0).view()));
+        assertThat(damaged.view().damage())
+                .containsExactly(DamagedRange.pending(5, 6).in(State.LOST));
+    }
+
+    /** Its audit accepts only identical batches. */
+    private record Audited(Donor donor) implements Donor, Donor.Audit {
+        @Override
+        public Chunk read(long from, long to) throws Unavailable {
+            return donor.read(from, to);
+        }
+
+        @Override
+        public Optional<Audit> audit() {
+            return Optional.of(this);
+        }
+
+        @Override
+        public boolean contradicts(ByteBuffer intact, ByteBuffer other) {
+            return !intact.equals(other);
+        }
+
+        @Override
+        public boolean mayReplace(ByteBuffer intact, ByteBuffer other) {
+            return intact.equals(other);
+        }
     }
 
     @Test

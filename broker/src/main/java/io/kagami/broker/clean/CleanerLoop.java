@@ -113,7 +113,7 @@ public final class CleanerLoop implements AutoCloseable {
         try {
             long begunMs = clock.millis();
             Compactor compactor = new Compactor(rewriter, withinSpace(log), settings.limits());
-            Cleaned cleaned = log.log().compact(compactor, begunMs, log.bound(), log.removalBound(), log.loop());
+            Cleaned cleaned = log.compaction().run(compactor, begunMs, log.loop());
             told(log, cleaned, clock.millis() - begunMs);
             state.done(log, cleaned.kind() == Cleaned.Kind.DONE, clock.millis(), settings.backoffMs());
         } catch (Pace.Stopped e) {

@@ -41,7 +41,10 @@ final class ScrubMeters {
         samples.add("kagami_log_damaged_ranges", damage.size());
         Set<Range> damaged = new LinkedHashSet<>();
         damage.forEach(each -> damaged.add(new Range(
-                each.topic(), each.partition(), each.range().startOffset(), ScrubStatus.lastOffset(each.range()))));
+                each.topic(),
+                each.partition(),
+                each.range().startOffset(),
+                each.range().extent().lastOffset())));
         add(samples, "kagami_log_damaged_offsets", damaged);
         Set<Range> lost = new LinkedHashSet<>();
         losses.forEach(

@@ -10,6 +10,8 @@ import io.kagami.log.StartDigest;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
+import io.kagami.log.core.Removal;
+import io.kagami.log.core.Removal.Reason;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import org.apache.kafka.common.errors.CorruptRecordException;
@@ -84,46 +86,31 @@ public record LeaderResponse(
     }
 
     /** On the partition's loop. The records may bypass the page cache if they are {@code uncached}. */
-    void applyTo(PartitionLog log, ReplicaRole role, boolean uncached) {
+    void applyTo(PartitionLog log, Replica replica, boolean uncached) {
+        RecordRemover remover = replica.remover();
         if (outOfRange) {
-            log.restartAt(startOffset);
-            role.replaced(log.view());
-            keepDigest(log);
+            remover.remove(Removal.restartAt(startOffset, Reason.LEADER_TRUNCATION));
+            remover.followStart(startOffset, startDigest);
         } else if (diverging != null) {
-            truncate(log, role);
-            role.replaced(log.view());
+            remover.remove(truncation(log, replica.role()));
         } else {
-            append(log, role, uncached);
-            LogView view = log.view();
-            role.replicated(view, highWatermark);
-            keepDigest(log);
-            long start = Math.min(startOffset, view.endOffset());
-            if (start > view.startOffset()) {
-                log.deleteBelow(start);
-            }
+            append(log, remover, uncached);
+            replica.role().replicated(log.view(), highWatermark);
+            remover.followStart(startOffset, startDigest);
         }
     }
 
-    private void keepDigest(PartitionLog log) {
-        LogView view = log.view();
-        if (startDigest >= 0 && view.startOffset() <= startOffset && startOffset <= view.endOffset()) {
-            log.keepDigest(new StartDigest(startOffset, startDigest));
-        }
-    }
-
-    private void truncate(PartitionLog log, ReplicaRole role) {
+    private Removal truncation(PartitionLog log, ReplicaRole role) {
         LogView view = log.view();
         long offset = Divergence.truncationOffset(view, diverging);
         long committed = Math.max(role.watermarks(view).high(), view.removals().endOffset());
-        if (offset < committed && log.options().compaction().enabled()) {
-            // After an unclean election, the truncated records may be the reason why compaction removed earlier ones.
-            log.restartAt(startOffset);
-        } else {
-            log.truncateTo(offset);
-        }
+        // After an unclean election, the truncated records may be the reason why compaction removed earlier ones.
+        return offset < committed && log.options().compaction().enabled()
+                ? Removal.restartAt(startOffset, Reason.LEADER_TRUNCATION)
+                : Removal.from(offset, Reason.LEADER_TRUNCATION);
     }
 
-    private void append(PartitionLog log, ReplicaRole role, boolean uncached) {
+    private void append(PartitionLog log, RecordRemover remover, boolean uncached) {
         Walk walk = BatchWalker.walk(records, true);
         // If two batches overlap, the earlier one may be the misplaced one. The leader verifies a repeated fetch.
         if (walk.fault() != null
@@ -138,8 +125,7 @@ public record LeaderResponse(
         if (walk.firstOffset() < fetchOffset) {
             // The fetch offset lies inside a batch, as a log start can. The whole batch is kept, so that the replicas
             // are identical.
-            log.truncateTo(walk.firstOffset());
-            role.replaced(log.view());
+            remover.remove(Removal.from(walk.firstOffset(), Reason.LEADER_TRUNCATION));
         }
         ByteBuffer whole = records.duplicate().limit(records.position() + walk.validBytes());
         Optional<Appended> appended = uncached && removedEnd <= log.view().endOffset()

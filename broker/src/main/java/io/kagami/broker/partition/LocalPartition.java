@@ -20,6 +20,8 @@ import io.kagami.log.core.LastTransaction;
 import io.kagami.log.core.ProducerCheck;
 import io.kagami.log.core.ProducerEntry;
 import io.kagami.log.core.ProducerFault;
+import io.kagami.log.core.Removal;
+import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -63,6 +65,7 @@ final class LocalPartition implements Replica {
     private final ReplicaRole role;
     private final SpaceGate space;
     private final MirrorWrites mirrorWrites;
+    private final RecordRemover remover;
     private volatile PartitionLog log;
     /** Who may append when the log can be used. */
     private volatile Mode mode;
@@ -99,6 +102,7 @@ final class LocalPartition implements Replica {
             TopicRules rules,
             LocalNode node,
             SpaceGate space,
+            RemovalHolds holds,
             Runnable onTruncated) {
         this.topic = topic;
         this.truncation = new PendingTruncation(node, onTruncated);
@@ -107,6 +111,7 @@ final class LocalPartition implements Replica {
         this.loop = loop;
         this.space = space;
         this.mirrorWrites = new MirrorWrites(this, space);
+        this.remover = new RecordRemover(this, holds);
         this.log = log;
         this.mode = mode;
         this.offline = log == null || log.offline();
@@ -257,12 +262,16 @@ final class LocalPartition implements Replica {
     }
 
     @Override
-    public LogOptions.Compaction compaction() {
-        return log.options().compaction();
+    public RecordRemover remover() {
+        return remover;
     }
 
-    @Override
-    public void onRepaired() {
+    MirrorWrites mirrorWrites() {
+        return mirrorWrites;
+    }
+
+    /** A repair may have changed the log below its end. Any thread. */
+    void onRepaired() {
         change(() -> role.repaired(log.view()));
     }
 
@@ -279,8 +288,7 @@ final class LocalPartition implements Replica {
         }
         change(() -> {
             if (hasDamagedTail(self)) {
-                log.truncateTo(log.view().intactEndOffset());
-                role.replaced(log.view());
+                remover.remove(Removal.from(log.view().intactEndOffset(), Reason.DAMAGED_TAIL));
             }
         });
         return true;
@@ -494,47 +502,28 @@ final class LocalPartition implements Replica {
     }
 
     @Override
-    public CompletionStage<Optional<Position>> truncateAlone(Truncation point) {
-        return onLoop(() -> {
-            refuseIfOffline();
-            refuseUnlessLeader();
-            if (role.image().replicas().size() > 1) {
-                return Optional.empty();
-            }
-            truncate(point);
-            wakeAll();
-            return Optional.of(position());
-        });
+    public CompletionStage<Optional<Truncation>> remove(Removal removal) {
+        return removal.shape() == Removal.Shape.TAIL
+                ? CompletableFuture.supplyAsync(() -> removeNow(remover.ofWholeBatches(removal)), loop)
+                        .thenCompose(removed -> removed)
+                : removeNow(removal);
     }
 
-    /** Returns whether the log has changed. */
-    private boolean truncate(Truncation point) {
-        // Parked followers must learn of a new leader epoch even if the disk hangs.
-        role.announceChange();
-        boolean changed = PendingTruncation.apply(point, log);
-        role.replaced(log.view());
-        mirrorWrites.onTruncated(point, log.view().endOffset());
-        return changed;
+    private CompletionStage<Optional<Truncation>> removeNow(Removal removal) {
+        return onLoop(() -> {
+            refuseIfOffline();
+            Optional<Truncation> proposal = remover.remove(removal);
+            wakeAll();
+            return proposal;
+        });
     }
 
     /** Runs before the replica acts on the image. An offline log is truncated when it returns. */
     private void applyPendingTruncation(Mirroring mirroring) {
         truncation
                 .due(mirroring)
-                .ifPresent(pending ->
-                        upkeep(online -> truncation.applied(pending, truncate(pending.truncation()), this::flushed)));
-    }
-
-    @Override
-    public CompletionStage<Position> advanceStart(long startOffset) {
-        return change(() -> {
-            refuseUnlessLeader();
-            // The source has deleted these records too, but its next leader may still have them.
-            if (startOffset == log.view().endOffset()) {
-                keepDigest(startOffset);
-            }
-            log.advanceStart(startOffset);
-        });
+                .ifPresent(pending -> upkeep(online ->
+                        truncation.applied(pending, remover.applyStored(pending.truncation()), this::flushed)));
     }
 
     @Override
@@ -554,29 +543,10 @@ final class LocalPartition implements Replica {
                 throw new OffsetOutOfRangeException(
                         "offset " + before + " of " + this + ", which ends at " + highWatermark());
             }
-            keepDigest(before);
-            log.deleteBelow(before);
+            remover.remove(Removal.below(before, Reason.DELETE_RECORDS));
             wakeAll();
             return log.view().startOffset();
         });
-    }
-
-    /** On the loop, as {@link #upkeep}. */
-    void retain(long nowMs, long bound) {
-        if (mode == Mode.MIRRORED) {
-            StartDigests.keep(log, log.retainedFrom(nowMs, bound));
-        }
-        long startOffset = log.view().startOffset();
-        log.retain(nowMs, bound);
-        if (log.view().startOffset() != startOffset) {
-            role.announceChange();
-        }
-    }
-
-    private void keepDigest(long startOffset) {
-        if (mode == Mode.MIRRORED) {
-            StartDigests.keep(log, startOffset);
-        }
     }
 
     @Override
@@ -667,18 +637,6 @@ final class LocalPartition implements Replica {
         applyPendingTruncation(image.mirroring());
         role.follow(image, minIsr, offline ? null : log.view());
         wakeAll();
-    }
-
-    /**
-     * Offset that retention and compaction may not reach beyond: the high watermark, and of a mirrored partition what is known to be common with
-     * the source, since all above may yet be cut. Any thread.
-     *
-     * @param mirroring whether the partition follows its source right now, so that all it holds is common
-     */
-    long cleanBound(boolean mirroring) {
-        return mode == Mode.WRITABLE || mirroring
-                ? highWatermark()
-                : Math.min(mirrorWrites.commonEndOffset(), highWatermark());
     }
 
     static Mode modeOf(PartitionImage image) {

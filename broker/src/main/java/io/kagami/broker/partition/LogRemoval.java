@@ -4,10 +4,10 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.Uuids;
 import io.kagami.log.LogDirectory;
-import io.kagami.log.LogDirectory.Disposal;
 import io.kagami.log.LogName;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
+import io.kagami.log.core.Removal.Reason;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -35,19 +35,20 @@ final class LogRemoval {
     }
 
     /** Deletes the logs of replicas that the partition table no longer lists. */
-    void delete(List<LocalPartition> partitions) {
+    void delete(List<LocalPartition> partitions, ClusterImage image) {
         for (int from = 0; from < partitions.size(); from += QUEUED_MAX) {
             CompletableFuture.allOf(partitions.subList(from, Math.min(partitions.size(), from + QUEUED_MAX)).stream()
-                            .map(partition -> partition.owner().submit(() -> detach(partition)))
+                            .map(partition -> partition.owner().submit(() -> detach(partition, image)))
                             .toArray(CompletableFuture<?>[]::new))
                     .join();
         }
         dispose(partitions.stream().map(LocalPartition::logName).toList());
     }
 
-    private void detach(LocalPartition partition) {
+    private void detach(LocalPartition partition, ClusterImage image) {
         partition.markDeleted();
-        directory.detach(partition.logName(), Disposal.DELETE);
+        boolean reassigned = image.partition(partition.id()).isPresent();
+        RecordRemover.detach(directory, partition.logName(), reassigned ? Reason.REASSIGNMENT : Reason.TOPIC_DELETION);
     }
 
     /**
@@ -65,13 +66,13 @@ final class LogRemoval {
                     && image.partition(new PartitionId(id, log.name().partition()))
                             .isPresent();
             if (!image.brokers().singleNode() && (reassigned || image.retired().containsKey(id))) {
-                directory.detach(log.name(), Disposal.DELETE);
+                RecordRemover.detach(directory, log.name(), reassigned ? Reason.REASSIGNMENT : Reason.TOPIC_DELETION);
                 deleted.add(log.name());
             } else if (!hosted.contains(log.name())) {
                 LOG.warn(
                         "The log {} belongs to no topic in the metadata; it is renamed to *-stray and not used",
                         log.name());
-                directory.detach(log.name(), Disposal.STRAY);
+                RecordRemover.detach(directory, log.name(), Reason.STRAY);
             }
         }
         dispose(deleted);
@@ -83,7 +84,8 @@ final class LogRemoval {
                 "the log directory {} belongs to another topic id, {}; it is renamed to *-stray and not used",
                 name,
                 Uuids.toKafka(foundTopicId));
-        directory.setAside(name);
+        RecordRemover.detach(directory, name, Reason.STRAY);
+        directory.disposeDetached();
     }
 
     private void dispose(List<LogName> deleted) {

@@ -1,19 +1,16 @@
 package io.kagami.broker.partition;
 
-import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.StorageFault;
+import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.cut.CutHold;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Supplier;
 
-/** Queues segment rolls, producer expiry and retention on the partition loops, and limits how far retention and compaction may go. */
+/** Queues segment rolls, producer expiry and retention on the partition loops, and lists the logs for the cleaner. */
 public final class LogUpkeep {
     /** An idle log is checked this many times within its {@code segment.ms}, because each check is a task on its loop. */
     private static final int ROLL_CHECKS = 100;
@@ -27,21 +24,18 @@ public final class LogUpkeep {
     }
 
     private final Collection<LocalPartition> partitions;
-    private final Supplier<ClusterImage> image;
-    private final CleaningGate cleaning;
-    private volatile Phases phases = (topic, partition) -> null;
+    private final RemovalHolds holds;
     private long rollCheckedMs;
 
     /** @param partitions a live view of the node's replicas */
-    LogUpkeep(Collection<LocalPartition> partitions, Supplier<ClusterImage> image, CleaningGate cleaning) {
+    LogUpkeep(Collection<LocalPartition> partitions, RemovalHolds holds) {
         this.partitions = partitions;
-        this.image = image;
-        this.cleaning = cleaning;
+        this.holds = holds;
     }
 
     /** Until this is called, no mirror partition has a known state. */
     public void phases(Phases known) {
-        phases = known;
+        holds.phases(known);
     }
 
     /** Asks every loop to roll what is due; from the housekeeping thread. */
@@ -66,12 +60,11 @@ public final class LogUpkeep {
 
     /** Lets every partition delete segments that are too old or too many. */
     public void retain(long nowMs) {
-        cleaning.prune(image.get());
+        holds.prune();
         for (LocalPartition each : partitions) {
             // A follower of a mirror partition only follows its leader's log start.
             if (each.tenure() != Partition.NOT_LEADER || each.mode() != Mode.MIRRORED) {
-                each.queueUpkeep(log -> each.retain(
-                        nowMs, Math.min(cleanBound(each, log), hold(each).retentionOffset())));
+                each.queueUpkeep(log -> each.remover().retain(nowMs));
             }
         }
     }
@@ -85,10 +78,8 @@ public final class LogUpkeep {
                 all.add(new Cleanable(
                         each.toString(),
                         log,
-                        () -> Math.min(
-                                cleanBound(each, log),
-                                Math.min(pushedEnd(each), hold(each).compactionOffset())),
-                        each.role()::removalBound,
+                        () -> each.remover().bound(Reason.COMPACTION),
+                        each.remover()::compact,
                         each.owner(),
                         () -> each.queueUpkeep(LogUpkeep::requireOnline)));
             }
@@ -100,37 +91,5 @@ public final class LogUpkeep {
         if (log.offline()) {
             throw new StorageFault("log " + log.name() + " failed while it was compacted", null);
         }
-    }
-
-    private long cleanBound(LocalPartition partition, PartitionLog log) {
-        long bound = partition.cleanBound(partition.tenure() != Partition.NOT_LEADER && mirroring(partition));
-        boolean suspended =
-                mirroredTopic(partition).isPresent() && !cleaning.allows(partition.topicId(), log.options());
-        return suspended ? Math.min(bound, log.view().startOffset()) : bound;
-    }
-
-    private CutHold hold(LocalPartition partition) {
-        return cleaning.hold(image.get(), partition.topicId(), partition.partition());
-    }
-
-    /** Compaction waits for a push, or the target could miss a tombstone. */
-    private long pushedEnd(LocalPartition partition) {
-        return image.get()
-                .topic(partition.topicId())
-                .filter(topic -> topic.role().isPushed())
-                .map(topic ->
-                        topic.push().partitions().get(partition.partition()).confirmedOffset())
-                .orElse(Long.MAX_VALUE);
-    }
-
-    /** Whether the durable state says that the partition is aligned with its source and follows it. */
-    private boolean mirroring(LocalPartition partition) {
-        return mirroredTopic(partition)
-                .filter(topic -> phases.of(topic, partition.partition()) == Phase.MIRRORING)
-                .isPresent();
-    }
-
-    private Optional<TopicImage> mirroredTopic(Partition partition) {
-        return Optional.ofNullable(image.get().topics().get(partition.topic())).filter(TopicImage::mirrored);
     }
 }

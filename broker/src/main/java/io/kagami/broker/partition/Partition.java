@@ -6,6 +6,7 @@ import io.kagami.log.Appended;
 import io.kagami.log.LogView;
 import io.kagami.log.core.LastTransaction;
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
 import io.kagami.mirror.ports.LocalPartitions.AppendOutcome;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -145,10 +146,11 @@ public interface Partition {
     /** See {@link io.kagami.mirror.ports.LocalPartitions#appendRestored}. */
     CompletionStage<Position> appendRestored(long expectedEndOffset, ByteBuffer batches, long removedOffset);
 
-    /** Completes empty, with nothing changed, if there are other replicas: their truncation must go through the metadata. */
-    CompletionStage<Optional<Position>> truncateAlone(Truncation truncation);
-
-    CompletionStage<Position> advanceStart(long startOffset);
+    /**
+     * Removes records as far as the holds of the reason allow. A truncation of several replicas changes nothing yet, and completes with what
+     * the caller must put into the metadata. Fails with IllegalArgumentException if it would take more than was announced.
+     */
+    CompletionStage<Optional<Truncation>> remove(Removal removal);
 
     /**
      * A client deletes all records below the offset. Completes with the log start then; fails with a Kafka ApiException as {@link #append},

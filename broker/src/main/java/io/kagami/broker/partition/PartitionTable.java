@@ -59,6 +59,7 @@ public final class PartitionTable implements Partitions {
     private final LocalNode node;
     private final SpaceGate space;
     private final CleaningGate cleaning = new CleaningGate();
+    private final RemovalHolds holds;
     private final LogUpkeep upkeep;
     private final LogReopening reopening;
     private final Map<LogName, LocalPartition> byName = new ConcurrentHashMap<>();
@@ -89,7 +90,8 @@ public final class PartitionTable implements Partitions {
         this.loops = loops;
         this.logOptions = logOptions;
         this.topicDefaults = topicDefaults;
-        this.upkeep = new LogUpkeep(byName.values(), this::image, cleaning);
+        this.holds = new RemovalHolds(this::image, cleaning);
+        this.upkeep = new LogUpkeep(byName.values(), holds);
         this.reopening = new LogReopening(byName, this::image, directory, removal, logOptions, node, this::place);
     }
 
@@ -170,7 +172,7 @@ public final class PartitionTable implements Partitions {
                 byName.remove(name);
                 byId.remove(new Key(partition.topicId(), partition.partition()));
             });
-            removal.delete(List.copyOf(gone.values()));
+            removal.delete(List.copyOf(gone.values()), after);
         }
         List<TopicImage> changed = changes.stream()
                 .map(TopicChange::after)
@@ -370,6 +372,7 @@ public final class PartitionTable implements Partitions {
                 rules,
                 node,
                 space,
+                holds,
                 () -> onTruncated.run());
     }
 

@@ -2,10 +2,6 @@ package io.kagami.broker.partition;
 
 import io.kagami.broker.core.cluster.Mirroring;
 import io.kagami.broker.core.cluster.Mirroring.Pending;
-import io.kagami.broker.core.cluster.Truncation;
-import io.kagami.broker.core.replication.Truncations;
-import io.kagami.log.LogView;
-import io.kagami.log.PartitionLog;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,20 +27,6 @@ final class PendingTruncation {
         this.self = node.id();
         this.evidence = node.evidence();
         this.onDurable = onDurable;
-    }
-
-    /** Returns whether the log has changed. */
-    static boolean apply(Truncation truncation, PartitionLog log) {
-        LogView before = log.view();
-        if (!truncation.restarts()) {
-            log.truncateTo(Truncations.offsetIn(before, truncation));
-            return log.view().endOffset() != before.endOffset();
-        }
-        boolean changes = before.sizeInBytes() > 0 || before.startOffset() != truncation.offset();
-        if (changes) {
-            log.restartAt(truncation.offset());
-        }
-        return changes;
     }
 
     Optional<Pending> due(Mirroring mirroring) {

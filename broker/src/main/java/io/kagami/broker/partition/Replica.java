@@ -3,7 +3,6 @@ package io.kagami.broker.partition;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.log.DamagedRange;
 import io.kagami.log.LogIntegrity;
-import io.kagami.log.LogOptions;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
@@ -27,13 +26,10 @@ public interface Replica extends Partition {
      */
     CompletionStage<Void> replicate(LeaderResponse response);
 
-    LogOptions.Compaction compaction();
+    RecordRemover remover();
 
     /** Empty while the replica is offline. */
     Optional<LogIntegrity> integrity();
-
-    /** A repair may have changed the log below its end. */
-    void onRepaired();
 
     CompletionStage<?> onLossRecorded(DamagedRange range);
 

@@ -171,7 +171,7 @@ final class SpaceGate {
         ReplicaRole role = replica.role();
         int bytes = response.records().remaining();
         if (bytes == 0 || OwnTopics.contains(replica.topic()) || onlyControl(response.records())) {
-            response.applyTo(log, role, false);
+            response.applyTo(log, replica, false);
             return;
         }
         DiskSpace space = log.space();
@@ -179,14 +179,14 @@ final class SpaceGate {
                 || (disks.needs(node.id(), replica.id(), role.image(), role.minIsr())
                         && space.claim(Writer.NEEDED_FOLLOWER, bytes));
         if (!claimed) {
-            response.withoutRecords().applyTo(log, role, false);
+            response.withoutRecords().applyTo(log, replica, false);
             throw refusal(replica, space);
         }
         try {
             // No producer waits for a mirror's records, and nobody reads them from a follower that serves no consumers.
             boolean unread = replica.mode() == Partition.Mode.MIRRORED
                     && !role.lease().isHeld(replica.leaderEpoch(), Platform.nanoTime());
-            response.applyTo(log, role, bytes >= (unread ? UNCACHED_BYTES_MIN : BACKLOG_BYTES_MIN));
+            response.applyTo(log, replica, bytes >= (unread ? UNCACHED_BYTES_MIN : BACKLOG_BYTES_MIN));
         } finally {
             space.release(bytes);
         }

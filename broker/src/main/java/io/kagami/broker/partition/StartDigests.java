@@ -13,17 +13,15 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Keeps a digest of the last record that the leader of a mirror partition deletes, because the source may still replace that record. */
+/** Computes a digest of the last record that the leader of a mirror partition deletes, because the source may still replace that record. */
 final class StartDigests {
     private static final Logger LOG = LoggerFactory.getLogger(StartDigests.class);
 
     private StartDigests() {}
 
     /** On the partition's loop, before the log start moves to the offset. */
-    static void keep(PartitionLog log, long startOffset) {
-        if (startOffset > log.view().startOffset()) {
-            log.keepDigest(new StartDigest(startOffset, digest(log, startOffset - 1)));
-        }
+    static StartDigest before(PartitionLog log, long startOffset) {
+        return new StartDigest(startOffset, digest(log, startOffset - 1));
     }
 
     /** A damaged segment must stay deletable, so a failed read does not fail the deletion. */

@@ -9,6 +9,7 @@ import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.Removals;
+import io.kagami.log.core.Removal.Reason;
 import io.kagami.log.repair.Donor;
 import io.kagami.log.repair.Donor.Chunk;
 import io.kagami.log.repair.Donor.Unavailable;
@@ -20,6 +21,8 @@ import io.kagami.mirror.source.RangeReader;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -127,7 +130,9 @@ final class Donors {
             StoredState stored = Tasks.orTimeout(states.read(replica.id()).copy(), TIMEOUT_MS)
                     .join()
                     .state();
-            boolean unaligned = stored != null && Lifecycle.mayHaveForeignRecords(stored.state());
+            boolean unaligned = stored != null
+                    && (Lifecycle.mayHaveForeignRecords(stored.state())
+                            || isTopicGone(stored.state().error()));
             if (unaligned) {
                 incomplete.add(replica);
             }
@@ -137,6 +142,11 @@ final class Donors {
         } catch (CompletionException e) {
             return new Source(replica, topic, false, Optional.of(unavailable(name, Causes.of(e))));
         }
+    }
+
+    /** Such a source will never supply a range, and consumers could not read past one that waits for it. */
+    private static boolean isTopicGone(Notice error) {
+        return error != null && (error.is(StatusCode.TOPIC_DELETED) || error.is(StatusCode.TOPIC_RECREATED));
     }
 
     private boolean isInSync(Replica replica) {
@@ -222,22 +232,29 @@ final class Donors {
         /** A source that ends below this log was truncated, and may have lost the records for which it removed older ones. */
         @Override
         public boolean mayAdoptCompaction(Chunk chunk, long logEndOffset) {
-            return replica.compaction().enabled() && chunk.endOffset() >= mirroredEnd && catchesUp(chunk.endOffset());
+            return replica.remover().compaction().enabled()
+                    && chunk.endOffset() >= mirroredEnd
+                    && catchesUp(chunk.endOffset());
         }
 
         /** The mirror of a busy topic is always a little behind, so it gets some time. */
         private boolean catchesUp(long sourceEnd) {
-            for (long waitedMs = 0; !staysAhead && replica.highWatermark() < sourceEnd; waitedMs += CATCH_UP_PAUSE_MS) {
+            for (long waitedMs = 0; !staysAhead && isHeld(sourceEnd); waitedMs += CATCH_UP_PAUSE_MS) {
                 staysAhead = waitedMs >= CATCH_UP_MS;
                 pause(CATCH_UP_PAUSE_MS);
             }
-            return replica.highWatermark() >= sourceEnd;
+            return !isHeld(sourceEnd);
+        }
+
+        private boolean isHeld(long sourceEnd) {
+            return replica.remover().bound(Reason.SOURCE_COMPACTION) < sourceEnd;
         }
 
         @Override
         public Optional<Audit> audit() {
             return Optional.of(new SourceAudit(
-                    replica.compaction(), Platform.current().wallClock().millis()));
+                    replica.remover().compaction(),
+                    Platform.current().wallClock().millis()));
         }
 
         @Override

@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.IsrsChanged;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.mirror.state.StateStore;
 import io.kagami.broker.partition.Partitions;
+import io.kagami.broker.partition.RecordRemover;
 import io.kagami.broker.partition.Replica;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.DamagedRange;
@@ -202,34 +203,27 @@ public final class RepairLoop implements Repairs, AutoCloseable {
     private void attempt(Replica replica, LogIntegrity log, Episode episode, Donors donors) throws Pace.Stopped {
         long startMs = nowMs();
         long desiredIndex = desiredIndex(replica);
-        List<DamagedRange> before = lost(replica);
         try {
-            LogIntegrity.Result result = log.repair(
-                    () -> {
-                        resignIfDue(replica, log, episode);
-                        return donors.of(replica);
-                    },
-                    this::stopIfClosed,
-                    replica.loop());
-            List<DamagedRange> lost = new ArrayList<>(lost(replica));
-            lost.removeAll(before);
-            lost.forEach(range -> LOG.error(
-                    "No intact copy has offsets {} to {} of {}",
-                    range.affectedOffset(),
-                    range.endOffset() - 1,
-                    replica));
+            RecordRemover.Repaired repaired = replica.remover()
+                    .repair(
+                            log,
+                            () -> {
+                                resignIfDue(replica, log, episode);
+                                return donors.of(replica);
+                            },
+                            this::stopIfClosed);
+            LogIntegrity.Result result = repaired.result();
             Totals sum = totals;
             totals = new Totals(
                     sum.rebuiltSegments() + result.rebuiltSegments(),
                     sum.repairedSegments() + result.repairedSegments(),
-                    sum.lostRanges() + lost.size());
+                    sum.lostRanges() + repaired.lost().size());
             String obstacle = log.needsRepair() ? result.obstacle().orElse("") : "";
             if (!obstacle.isEmpty() && !obstacle.equals(episode.obstacle)) {
                 LOG.warn("The repair of {} waits: {}", replica, obstacle);
             }
             episode.obstacle = obstacle;
             episode.exhaustedAt = result.obstacle().isPresent() || donors.omittedAny(replica) ? -1 : desiredIndex;
-            replica.onRepaired();
         } finally {
             episode.suspects = log.suspects();
             long backoffMs = Math.min(RETRY_MS_MAX, TICK_MS * episode.attempts++);
@@ -271,17 +265,11 @@ public final class RepairLoop implements Repairs, AutoCloseable {
         });
     }
 
-    private static List<DamagedRange> lost(Replica replica) {
-        return replica.view().damage().stream()
-                .filter(DamagedRange::isUnrecordedLoss)
-                .toList();
-    }
-
     private void record(Replica replica, Episode episode) {
         if (ledger == null || !episode.recording.isDone()) {
             return;
         }
-        episode.recording = CompletableFuture.allOf(lost(replica).stream()
+        episode.recording = CompletableFuture.allOf(replica.remover().unrecordedLosses().stream()
                         .map(range -> ledger.apply(describe(replica, range, ""))
                                 .thenCompose(entry -> replica.onLossRecorded(range))
                                 .toCompletableFuture())

@@ -68,20 +68,16 @@ public record ScrubStatus(
         DamagedRange range = damage.range();
         Notice notice = range.state() == DamagedRange.State.PENDING
                 ? StatusCode.DAMAGE_PENDING
-                        .of(range.startOffset(), lastOffset(range))
+                        .of(range.startOffset(), range.extent().lastOffset())
                         .with("reason", damage.obstacle().isEmpty() ? null : damage.obstacle())
-                : StatusCode.DAMAGE_LOST.of(range.affectedOffset(), lastOffset(range));
+                : StatusCode.DAMAGE_LOST.of(
+                        range.extent().startOffset(), range.extent().lastOffset());
         return new NodeFinding(
                 Severity.ERROR,
                 FindingKind.DAMAGE.name(),
                 damage.topic(),
                 damage.partition(),
                 notice.with("partition", damage.partition()));
-    }
-
-    /** A suspect segment can be empty. */
-    public static long lastOffset(DamagedRange range) {
-        return Math.max(range.startOffset(), range.endOffset() - 1);
     }
 
     public NodeScrub describe(int node) {

@@ -97,8 +97,13 @@ class CleanerLoopTest {
                             .build(),
                     0);
         }
-        cleanables.add(
-                new Cleanable(topic + "-0", log, () -> Long.MAX_VALUE, () -> Long.MAX_VALUE, Runnable::run, () -> {}));
+        cleanables.add(new Cleanable(
+                topic + "-0",
+                log,
+                () -> Long.MAX_VALUE,
+                (compactor, nowMs, loop) -> log.compact(compactor, nowMs, () -> Long.MAX_VALUE, loop),
+                Runnable::run,
+                () -> {}));
         return log;
     }
 

@@ -7,14 +7,16 @@ import io.kagami.broker.config.TopicConfigs;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
 import io.kagami.broker.core.cluster.TopicsOnlyImage;
-import io.kagami.broker.core.cluster.Truncation;
 import io.kagami.broker.partition.Partition.Mode;
 import io.kagami.log.Appended;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
+import io.kagami.log.LogView;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.Removal;
+import io.kagami.log.core.Removal.Reason;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
@@ -163,7 +165,8 @@ class PartitionTableTest {
     private void assertCleanedUpTo(long offset) throws Exception {
         assertThat(table.upkeep().cleanables()).allMatch(log -> log.bound().getAsLong() == offset);
         table.upkeep().retain(TimeUnit.DAYS.toMillis(30));
-        assertThat(get(partition(0).advanceStart(0)).startOffset()).isEqualTo(offset);
+        assertThat(after(Removal.below(0, Reason.SOURCE_DELETION)).startOffset())
+                .isEqualTo(offset);
     }
 
     @Test
@@ -271,13 +274,39 @@ class PartitionTableTest {
     }
 
     @Test
+    void aTruncationTakesNoRecordThatArrivedAfterItWasAnnounced() throws Exception {
+        apply(image.with(topic(ID, "m", Desired.MIRRORING, 10)));
+        for (int i = 0; i < 4; i++) {
+            get(partition(0).appendMirrored(i, batch(i, 1)));
+        }
+        Removal tail = Removal.from(2, Reason.SOURCE_TRUNCATION);
+        for (Removal removal : List.of(tail, Removal.restartAt(9, Reason.SOURCE_START))) {
+            assertThatThrownBy(() -> after(removal.announcedUpTo(3)))
+                    .hasRootCauseInstanceOf(IllegalArgumentException.class);
+            assertThat(partition(0).view().endOffset()).isEqualTo(4);
+        }
+        assertThat(after(tail.announcedUpTo(4)).endOffset()).isEqualTo(2);
+    }
+
+    @Test
+    void aRemovalEndsAtTheHoldsOfItsReason() throws Exception {
+        apply(image.with(topic(ID, "m", Desired.MIRRORING, 10)));
+        get(partition(0).appendMirrored(0, batch(0, 1)));
+
+        // No mirror has compared the topic's configs.
+        assertThat(after(Removal.below(1, Reason.RETENTION)).startOffset()).isZero();
+        assertThat(after(Removal.below(1, Reason.SOURCE_DELETION)).startOffset())
+                .isOne();
+    }
+
+    @Test
     void kafka14704_whatWasFetchedBeforeATruncationIsNotAppendedBehindIt() throws Exception {
         apply(image.with(topic(ID, "m", Desired.MIRRORING, 10)));
         for (int i = 0; i < 4; i++) {
             get(partition(0).appendMirrored(i, batch(i, 1)));
         }
         // queued before the truncation has run: the order of the loop decides, not that of the answers
-        CompletionStage<?> truncation = partition(0).truncateAlone(new Truncation(2, Integer.MAX_VALUE));
+        CompletionStage<?> truncation = partition(0).remove(Removal.from(2, Reason.SOURCE_TRUNCATION));
         AppendOutcome late = get(partition(0).appendMirrored(4, batch(4, 1)));
         get(truncation);
         assertThat(late.result()).isEqualTo(Result.STALE);
@@ -366,14 +395,10 @@ class PartitionTableTest {
         for (int i = 0; i < 4; i++) {
             get(partition(0).appendMirrored(i, batch(i, 1)));
         }
-        assertThat(get(partition(0).truncateAlone(new Truncation(3, Integer.MAX_VALUE)))
-                        .orElseThrow()
-                        .endOffset())
-                .isEqualTo(3);
-        assertThat(get(partition(0).advanceStart(2)).startOffset()).isEqualTo(2);
-        assertThat(get(partition(0).truncateAlone(Truncation.restartAt(70)))
-                        .orElseThrow()
-                        .endOffset())
+        assertThat(after(Removal.from(3, Reason.SOURCE_TRUNCATION)).endOffset()).isEqualTo(3);
+        assertThat(after(Removal.below(2, Reason.SOURCE_DELETION)).startOffset())
+                .isEqualTo(2);
+        assertThat(after(Removal.restartAt(70, Reason.SOURCE_START)).endOffset())
                 .isEqualTo(70);
         assertThat(partition(0).view().startOffset()).isEqualTo(70);
     }
@@ -473,5 +498,10 @@ class PartitionTableTest {
             return CompletableFuture.completedFuture(image);
         }));
         return raised;
+    }
+
+    private LogView after(Removal removal) throws Exception {
+        assertThat(get(partition(0).remove(removal))).isEmpty();
+        return partition(0).view();
     }
 }

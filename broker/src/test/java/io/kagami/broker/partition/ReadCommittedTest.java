@@ -15,6 +15,8 @@ import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
 import io.kagami.log.StaleViewException;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.Removal;
+import io.kagami.log.core.Removal.Reason;
 import io.kagami.log.disk.DiskWatch;
 import io.kagami.mirror.core.Desired;
 import io.kagami.protocol.Request;
@@ -364,7 +366,7 @@ class ReadCommittedTest {
                     .build();
             get(partition.appendMirrored(i, batch));
         }
-        get(partition.advanceStart(3));
+        get(partition.remove(Removal.below(3, Reason.SOURCE_DELETION)));
         for (int lastFetched = 0; lastFetched < 7; lastFetched++) {
             FetchPartition below = new FetchPartition().setFetchOffset(1).setLastFetchedEpoch(lastFetched);
             assertThat(only(get(fetch(below, 0))).errorCode()).isEqualTo(Errors.OFFSET_OUT_OF_RANGE.code());
@@ -382,7 +384,7 @@ class ReadCommittedTest {
             five.append(FIRST_MS, null, new byte[4]);
         }
         get(partition.appendMirrored(0, five.build()));
-        get(partition.advanceStart(2));
+        get(partition.remove(Removal.below(2, Reason.SOURCE_DELETION)));
         for (long offset = 2; offset < 5; offset++) {
             PartitionData data = only(get(fetch(new FetchPartition().setFetchOffset(offset), 0)));
             assertThat(data.errorCode()).isZero();

@@ -1,5 +1,6 @@
 package io.kagami.mirror.align;
 
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
@@ -14,7 +15,6 @@ import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.RetryPolicy;
-import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.mirror.peer.LeaderCalls;
@@ -136,11 +136,9 @@ public final class Alignment {
     /** Salvages and truncates the tail of a stopping partition. It moves no group, and completes {@code done} unless the stop is no longer current. */
     public void truncateToCut(
             PartitionAlignment part, CutPlan cut, long stopId, BooleanSupplier current, CompletableFuture<Void> done) {
-        long offset = cut.truncationOffset();
         String why = "truncated by a consistent failover, which dropped " + cut.commits()
                 + " committed transactions and " + cut.plainRecords() + " plain records here";
-        LogTruncator.Plan plan = new LogTruncator.Plan(
-                LedgerEntry.Kind.BEYOND_CUT, offset, -1, offset, offset + cut.offsets() - 1, stopId, -1, why, false);
+        LogTruncator.Plan plan = new LogTruncator.Plan(cut.removal(), cut.extent(), stopId, -1, why, false);
         truncator.run(part, plan, current, () -> done.complete(null), done::completeExceptionally);
     }
 
@@ -615,15 +613,14 @@ public final class Alignment {
             return;
         }
         boolean gap = bounded && part.fetch().sourceStart() > at.endOffset();
-        boolean copiesBack = mirror.pushes().retained().pending(part.id()).isPresent();
-        long from = emptied && !copiesBack ? at.startOffset() : Math.max(at.startOffset(), common);
+        Removal.Extent taken = TruncationPlanner.takenToResume(mirror, part.id(), at, common, emptied);
         if (!bounded && !planner.permitted(part, Permit.FROM_SCRATCH)) {
             refuse(part, StatusCode.NO_ALIGNMENT_POSITION, at.startOffset(), at.endOffset());
         } else if (bounded
-                && from < at.endOffset()
+                && !taken.isEmpty()
                 && !(onlyMarks && !emptied)
                 && !planner.permitted(part, Permit.TRUNCATE_LOCAL)) {
-            refuse(part, StatusCode.LOCAL_RECORDS, from, at.endOffset());
+            refuse(part, StatusCode.LOCAL_RECORDS, taken.startOffset(), taken.endOffset());
         } else if (gap && common >= at.endOffset()) {
             onGap(run, at, at.endOffset(), part.fetch().sourceStart(), 1);
         } else if (!bounded) {
@@ -664,7 +661,7 @@ public final class Alignment {
     private void putAt(Run run, long offset, Runnable then) {
         truncator.change(
                 run.part(),
-                mirror.local().restartAt(run.part().id(), offset),
+                mirror.local().remove(run.part().id(), Removal.restartAt(offset, Removal.Reason.SOURCE_START)),
                 run.current(),
                 at -> {
                     if (run.current().getAsBoolean()) {

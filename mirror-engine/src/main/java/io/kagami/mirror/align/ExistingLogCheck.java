@@ -1,5 +1,6 @@
 package io.kagami.mirror.align;
 
+import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
@@ -117,19 +118,20 @@ final class ExistingLogCheck {
     /** @param emptied whether a retention gap empties the log */
     private void checkTail(MirrorPartition id, Position at, Found.Point point, LastPosition bound, boolean emptied) {
         // A truncation also takes the compaction gap below it, which a restore copies again.
-        long from = emptied ? at.startOffset() : Math.max(at.startOffset(), restores() ? point.common() : point.end());
-        if (from < at.endOffset() && !permits.contains(Permit.TRUNCATE_LOCAL)) {
+        Extent taken =
+                TruncationPlanner.takenToResume(mirror, id, at, restores() ? point.common() : point.end(), emptied);
+        if (!taken.isEmpty() && !permits.contains(Permit.TRUNCATE_LOCAL)) {
             onlyMarks(mirror, id, at, point, bound, only -> {
                 if (only && !emptied) {
                     finishedOne();
                 } else {
-                    addDivergedRange(id, at, from, bound);
+                    addDivergedRange(id, at, taken.startOffset(), bound);
                 }
             });
             return;
         }
-        if (from < at.endOffset()) {
-            permitted.add(new Range(id.partition(), from, at.endOffset(), ""));
+        if (!taken.isEmpty()) {
+            permitted.add(new Range(id.partition(), taken.startOffset(), taken.endOffset(), ""));
         }
         finishedOne();
     }

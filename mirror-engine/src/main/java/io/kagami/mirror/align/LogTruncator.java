@@ -1,5 +1,7 @@
 package io.kagami.mirror.align;
 
+import io.kagami.log.core.Removal;
+import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.align.LedgerEntry;
@@ -37,25 +39,28 @@ final class LogTruncator {
     /**
      * One truncation.
      *
-     * @param truncateTo no record remains at or above this offset; the log start offset if the log is emptied
-     * @param restartAt the start offset of the emptied log, or -1 if only its tail is truncated
-     * @param firstLost for the ledger entry
-     * @param lastLost for the ledger entry
+     * @param reported the offsets of the ledger entry: those of the removal and those that it skips or copies again, or else a retention gap
      * @param mark identifies the ledger entry
      * @param rewindTo higher committed offsets are rewound to this one; -1 for no rewind
      * @param why the reason in the ledger entry
      * @param allReplicas whether to wait for out-of-sync replicas too
      */
-    record Plan(
-            Kind kind,
-            long truncateTo,
-            long restartAt,
-            long firstLost,
-            long lastLost,
-            long mark,
-            long rewindTo,
-            String why,
-            boolean allReplicas) {}
+    record Plan(Removal removal, Extent reported, long mark, long rewindTo, String why, boolean allReplicas) {
+        Kind kind() {
+            return switch (removal.reason()) {
+                case SOURCE_TRUNCATION -> Kind.TRUNCATED;
+                case SOURCE_START -> Kind.RETENTION_GAP;
+                case CONSISTENT_FAILOVER -> Kind.BEYOND_CUT;
+                case RESUMED_MIRRORING -> Kind.FAILBACK_CUT;
+                default -> throw new IllegalStateException("no alignment truncates for " + removal.reason());
+            };
+        }
+
+        /** No stored stop position remains valid above this offset. */
+        long validEnd(Position at) {
+            return kind() == Kind.RETENTION_GAP ? at.startOffset() : reported.startOffset();
+        }
+    }
 
     LogTruncator(LeaderContext mirror) {
         this.mirror = mirror;
@@ -69,8 +74,13 @@ final class LogTruncator {
             undecided.remove(part.id(), decided);
             decided.complete(null);
         };
-        Runnable record =
-                () -> record(part, plan, current, onDecided, () -> truncate(part, plan, current, done, failed), failed);
+        Runnable record = () -> record(
+                part,
+                plan,
+                current,
+                onDecided,
+                removal -> truncate(part, plan, removal, current, done, failed),
+                failed);
         if (earlier == null) {
             record.run();
         } else {
@@ -88,7 +98,7 @@ final class LogTruncator {
             Plan plan,
             BooleanSupplier current,
             Runnable onDecided,
-            Runnable truncate,
+            Consumer<Removal> truncate,
             Consumer<Throwable> failed) {
         Consumer<Throwable> abandon = failure -> {
             onDecided.run();
@@ -116,11 +126,11 @@ final class LogTruncator {
                         }
                     };
                     Runnable proceed = () -> {
-                        truncate.run();
+                        truncate.accept(plan.removal().announcedUpTo(at.endOffset()));
                         onDecided.run();
                     };
                     if (current.getAsBoolean()) {
-                        lower(part, plan, current, proceed, cancelled, abandon);
+                        lower(part, plan.validEnd(at), current, proceed, cancelled, abandon);
                     } else {
                         cancelled.run();
                     }
@@ -149,38 +159,40 @@ final class LogTruncator {
     }
 
     private static boolean removesRecords(Plan plan, Position at) {
-        return Math.max(at.startOffset(), plan.truncateTo()) < at.endOffset();
+        return !at.extentOf(plan.removal()).isEmpty();
     }
 
     /** Counts as a write, so that a concurrent stop stores its position afterwards. */
     private void lower(
             PartitionAlignment part,
-            Plan plan,
+            long offset,
             BooleanSupplier current,
             Runnable done,
             Runnable cancelled,
             Consumer<Throwable> failed) {
         change(
                 part,
-                mirror.journal().lowerPositions(part.id().topicId(), part.id().partition(), plan.truncateTo()),
+                mirror.journal().lowerPositions(part.id().topicId(), part.id().partition(), offset),
                 current,
                 lowered -> (current.getAsBoolean() ? done : cancelled).run(),
                 failed);
     }
 
     private void truncate(
-            PartitionAlignment part, Plan plan, BooleanSupplier current, Runnable done, Consumer<Throwable> failed) {
+            PartitionAlignment part,
+            Plan plan,
+            Removal removal,
+            BooleanSupplier current,
+            Runnable done,
+            Consumer<Throwable> failed) {
         part.onTruncation();
-        if (plan.kind() == Kind.FAILBACK_CUT && plan.restartAt() >= 0) {
+        if (plan.kind() == Kind.FAILBACK_CUT && removal.shape() == Removal.Shape.ALL) {
             // A pause can cancel all that follows the truncation.
             part.fetch().onLogEmptied();
         }
-        CompletionStage<Position> truncation = plan.restartAt() >= 0
-                ? mirror.local().restartAt(part.id(), plan.restartAt())
-                : mirror.local().truncateTo(part.id(), plan.truncateTo());
         change(
                 part,
-                truncation,
+                mirror.local().remove(part.id(), removal),
                 current,
                 at -> {
                     LOG.atWarn()
@@ -353,9 +365,9 @@ final class LogTruncator {
     }
 
     private CompletionStage<Optional<Salvaged>> salvage(PartitionAlignment part, Plan plan, Position at) {
-        long from = Math.max(at.startOffset(), plan.truncateTo());
-        return mirror.config().salvage() && from < at.endOffset()
-                ? mirror.local().salvage(part.id(), from, at.endOffset())
+        Removal.Extent removed = at.extentOf(plan.removal());
+        return mirror.config().salvage() && !removed.isEmpty()
+                ? mirror.local().salvage(part.id(), removed.startOffset(), removed.endOffset())
                 : CompletableFuture.completedFuture(Optional.empty());
     }
 
@@ -367,8 +379,8 @@ final class LogTruncator {
                 .ledgerEntry(
                         mirror.executor().nowMs(),
                         plan.kind(),
-                        plan.firstLost(),
-                        plan.lastLost(),
+                        plan.reported().startOffset(),
+                        plan.reported().lastOffset(),
                         plan.mark(),
                         // Salvaged bytes precede a gap; the size of the gap is unknown.
                         plan.kind() == Kind.RETENTION_GAP

@@ -4,13 +4,13 @@ import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
 import io.kagami.log.core.GapPadding;
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.mirror.peer.LeaderEvents;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPartitions.Result;
@@ -232,11 +232,8 @@ final class RetentionGaps {
         Notice cause = report(gap, gap.sourceStart());
         // The start offset is the mark, because the gap may have grown after a crash.
         LogTruncator.Plan plan = new LogTruncator.Plan(
-                Kind.RETENTION_GAP,
-                gap.at().startOffset(),
-                gap.sourceStart(),
-                gap.firstMissing(),
-                gap.sourceStart() - 1,
+                Removal.restartAt(gap.sourceStart(), Removal.Reason.SOURCE_START),
+                new Removal.Extent(gap.firstMissing(), gap.sourceStart()),
                 gap.sourceStart(),
                 -1,
                 cause.cause() + "; the destination log was emptied and restarts at the source log start offset",

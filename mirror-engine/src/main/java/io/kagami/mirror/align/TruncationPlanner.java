@@ -1,6 +1,9 @@
 package io.kagami.mirror.align;
 
 import io.kagami.log.StorageFault;
+import io.kagami.log.core.Removal;
+import io.kagami.log.core.Removal.Extent;
+import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
@@ -14,6 +17,7 @@ import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.Position;
+import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.status.Notice;
@@ -56,7 +60,7 @@ final class TruncationPlanner {
         }
         int epoch = source.leader(part.id().topic(), part.id().partition()).epoch();
         String why = "truncated to the last offset in common with the source, which was in leader epoch " + epoch;
-        LogTruncator.Plan plan = tail(Kind.TRUNCATED, epoch, at, common.end(), why, all);
+        LogTruncator.Plan plan = tail(Reason.SOURCE_TRUNCATION, epoch, at, common.end(), why, all);
         runTail(part, current, plan, common, then);
     }
 
@@ -106,6 +110,16 @@ final class TruncationPlanner {
                 why -> part.owner().failed(why));
     }
 
+    /**
+     * What mirroring into an existing log takes from it. The preview and the alignment's check of the permit both use it.
+     *
+     * @param emptied whether a retention gap empties the log, which it does not do during a copy-back
+     */
+    static Extent takenToResume(MirrorContext mirror, MirrorPartition id, Position at, long common, boolean emptied) {
+        boolean whole = emptied && mirror.pushes().retained().pending(id).isEmpty();
+        return at.extentOf(Removal.from(whole ? 0 : common, Reason.RESUMED_MIRRORING));
+    }
+
     /** Truncates what was written since a stop, so that mirroring can resume. */
     void truncateToResume(
             PartitionAlignment part,
@@ -118,7 +132,7 @@ final class TruncationPlanner {
                 ? "removed the control records of a stop, to resume mirroring; no application record was removed"
                 : "truncated to the last offset in common with the source, to "
                         + (mirror.isRestoring(part.id().topic()) ? "undo a failover" : "resume mirroring");
-        LogTruncator.Plan plan = tail(Kind.FAILBACK_CUT, command(part), at, common.end(), why, false);
+        LogTruncator.Plan plan = tail(Reason.RESUMED_MIRRORING, command(part), at, common.end(), why, false);
         runTail(part, current, plan, common, then);
     }
 
@@ -126,12 +140,10 @@ final class TruncationPlanner {
     void copyAgain(PartitionAlignment part, BooleanSupplier current, Position at, long sourceStart, Runnable then) {
         String text = "the destination has deleted its last mirrored record, so the logs cannot be compared";
         long from = Math.max(sourceStart, mirror.leftOut(part.id()).endOffset());
+        Removal removal = Removal.restartAt(from, Reason.RESUMED_MIRRORING);
         LogTruncator.Plan plan = new LogTruncator.Plan(
-                Kind.FAILBACK_CUT,
-                from,
-                from,
-                from,
-                at.endOffset() - 1,
+                removal,
+                at.extentOf(removal).extendedTo(from),
                 upTo(command(part), at.endOffset()),
                 -1,
                 text + "; these offsets are copied again, and no record was removed",
@@ -139,21 +151,21 @@ final class TruncationPlanner {
         recordUnproven(part, current, sourceStart, plan.mark(), text, () -> run(part, current, plan, then));
     }
 
-    private static LogTruncator.Plan tail(Kind kind, long mark, Position at, long truncateTo, String why, boolean all) {
+    private static LogTruncator.Plan tail(
+            Reason reason, long mark, Position at, long truncateTo, String why, boolean all) {
+        Removal removal = Removal.from(truncateTo, reason);
         return new LogTruncator.Plan(
-                kind, truncateTo, -1, truncateTo, at.endOffset() - 1, upTo(mark, at.endOffset()), truncateTo, why, all);
+                removal, at.extentOf(removal).extendedTo(truncateTo), upTo(mark, at.endOffset()), truncateTo, why, all);
     }
 
     /** Empties the log and moves it to the source's log start offset. */
     void all(PartitionAlignment part, BooleanSupplier current, Position at, Runnable then) {
         // Records that the source deleted before they were mirrored are lost too.
         long missing = Math.max(at.endOffset(), part.fetch().sourceStart());
+        Removal removal = Removal.restartAt(part.fetch().sourceStart(), Reason.RESUMED_MIRRORING);
         LogTruncator.Plan plan = new LogTruncator.Plan(
-                Kind.FAILBACK_CUT,
-                at.startOffset(),
-                part.fetch().sourceStart(),
-                at.startOffset(),
-                missing - 1,
+                removal,
+                at.extentOf(removal).extendedTo(missing),
                 upTo(command(part), missing),
                 part.fetch().sourceStart(),
                 "recopy: truncated the whole log to mirror it again from the source",
@@ -180,12 +192,12 @@ final class TruncationPlanner {
         long first = RecopyCheck.firstOffset(mirror, part.id(), common);
         long from = whole ? Math.min(first, at.startOffset()) : keptOffset;
         long mark = upTo(command(part), at.endOffset());
+        Removal removal = whole
+                ? Removal.restartAt(first, Reason.RESUMED_MIRRORING)
+                : Removal.from(from, Reason.RESUMED_MIRRORING);
         LogTruncator.Plan plan = new LogTruncator.Plan(
-                Kind.FAILBACK_CUT,
-                from,
-                whole ? first : -1,
-                from,
-                at.endOffset() - 1,
+                removal,
+                at.extentOf(removal).extendedTo(from),
                 mark,
                 common.common(),
                 "recopy: truncated " + (whole ? "the whole log" : "all but the held records")
@@ -198,7 +210,7 @@ final class TruncationPlanner {
         }
         // After a false alarm, these records are produced to the source, and the mirrored ones must not be.
         LogTruncator.Plan written = tail(
-                Kind.FAILBACK_CUT,
+                Reason.RESUMED_MIRRORING,
                 ~command(part),
                 at,
                 common.common(),

@@ -3,6 +3,7 @@ package io.kagami.mirror.fetch;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchWalker;
 import io.kagami.log.core.BatchWalker.Walk;
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Failure;
@@ -246,7 +247,9 @@ final class FetchResponseHandler implements SourceFetcher.Listener {
             // The source's log starts inside a batch. Fetching pauses while the log is moved.
             fetchers.detach(part);
             long base = verdict.restartAt();
-            append = mirror.local().restartAt(part.id(), base).thenCompose(moved -> mirror.local()
+            Removal ofNothing =
+                    Removal.restartAt(base, Removal.Reason.SOURCE_START).announcedUpTo(0);
+            append = mirror.local().remove(part.id(), ofNothing).thenCompose(moved -> mirror.local()
                     .appendMirrored(part.id(), base, good));
         } else {
             from.move(

@@ -1,5 +1,6 @@
 package io.kagami.mirror.fetch;
 
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Phase;
@@ -120,7 +121,8 @@ final class LogStartFollower {
     }
 
     private void advance(PartitionFetch part, long target, BooleanSupplier current) {
-        mirror.local().advanceStart(part.id(), target).whenComplete((moved, failure) -> mirror.executor()
+        Removal removal = Removal.below(target, Removal.Reason.SOURCE_DELETION);
+        mirror.local().remove(part.id(), removal).whenComplete((moved, failure) -> mirror.executor()
                 .post(() -> {
                     moving.remove(part);
                     if (failure != null) {

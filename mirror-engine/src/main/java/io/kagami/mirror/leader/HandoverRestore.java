@@ -3,6 +3,8 @@ package io.kagami.mirror.leader;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.BatchHeader;
+import io.kagami.log.core.Removal;
+import io.kagami.log.core.Removal.Reason;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LastPosition;
@@ -71,6 +73,9 @@ final class HandoverRestore {
         if (log.endOffset() >= copy.endOffset() || !(belowStart || (original.compacted() && log.endOffset() > first))) {
             return completedFuture(null);
         }
+        Removal removal = original.keptOffset() == 0
+                ? Removal.restartAt(first, Reason.HANDOVER_RESTORE)
+                : Removal.from(first, Reason.HANDOVER_RESTORE);
         return chunks.run(() -> first == copy.endOffset()
                         ? completedFuture(true)
                         : read(copy, first).thenApply(ByteBuffer::hasRemaining))
@@ -81,9 +86,7 @@ final class HandoverRestore {
                             : flow.on(mirror.journal().lowerPositions(id.topicId(), id.partition(), first))
                                     .thenCompose(lowered -> {
                                         requireCurrent();
-                                        return original.keptOffset() == 0
-                                                ? mirror.local().restartAt(id, first)
-                                                : mirror.local().truncateTo(id, first);
+                                        return mirror.local().remove(id, removal);
                                     });
                 });
     }

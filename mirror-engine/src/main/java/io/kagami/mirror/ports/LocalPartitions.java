@@ -2,6 +2,7 @@ package io.kagami.mirror.ports;
 
 import io.kagami.log.StartDigest;
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.core.align.Salvaged;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
@@ -31,6 +32,10 @@ public interface LocalPartitions {
             long sizeInBytes) {
         public boolean isEmpty() {
             return startOffset == endOffset;
+        }
+
+        public Removal.Extent extentOf(Removal removal) {
+            return removal.extentIn(startOffset, endOffset);
         }
     }
 
@@ -79,13 +84,10 @@ public interface LocalPartitions {
     CompletionStage<?> appendRestored(
             MirrorPartition partition, long expectedEndOffset, ByteBuffer batches, long removedOffset);
 
-    /** Follows the source's log start up. Never past the local end: for that, {@link #restartAt}. */
-    CompletionStage<Position> advanceStart(MirrorPartition partition, long startOffset);
+    /** Removes records from all replicas, as far as the holds of the reason allow. Whole batches go: see {@link #endIfTruncated}. */
+    CompletionStage<Position> remove(MirrorPartition partition, Removal removal);
 
-    /** Whole batches go: see {@link #endIfTruncated}. */
-    CompletionStage<Position> truncateTo(MirrorPartition partition, long endOffset);
-
-    /** Where the log would end after {@link #truncateTo} this offset: behind the last batch that lies wholly below it. */
+    /** Where the log would end after a truncation to this offset: behind the last batch that lies wholly below it. */
     CompletionStage<Long> endIfTruncated(MirrorPartition partition, long endOffset);
 
     /** A copy of the last batch that lies wholly below the offset, as it is on disk; empty when there is none. */
@@ -96,9 +98,6 @@ public interface LocalPartitions {
 
     /** Whether this replica has compacted any of the records that it holds. */
     boolean wasCompacted(MirrorPartition partition);
-
-    /** Empties the log and starts it at the offset. */
-    CompletionStage<Position> restartAt(MirrorPartition partition, long offset);
 
     /** Raises the local leader epoch to at least {@code epoch}, durably; lower values change nothing. */
     CompletionStage<Position> raiseLeaderEpoch(MirrorPartition partition, int epoch);

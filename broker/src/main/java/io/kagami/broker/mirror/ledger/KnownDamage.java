@@ -6,7 +6,6 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.repair.Repairs;
-import io.kagami.broker.scrub.ScrubStatus;
 import io.kagami.log.DamagedRange;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.align.LedgerEntry;
@@ -62,8 +61,8 @@ public final class KnownDamage {
                         lost.topicId(),
                         lost.partition(),
                         LedgerEntry.Kind.DAMAGED,
-                        range.affectedOffset(),
-                        ScrubStatus.lastOffset(range),
+                        range.extent().startOffset(),
+                        range.extent().lastOffset(),
                         0,
                         -1,
                         action,

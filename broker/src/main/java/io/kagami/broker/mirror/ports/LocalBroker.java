@@ -2,8 +2,6 @@ package io.kagami.broker.mirror.ports;
 
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.PartitionId;
-import io.kagami.broker.core.cluster.Truncation;
-import io.kagami.broker.core.replication.Truncations;
 import io.kagami.broker.core.replication.Watermarks;
 import io.kagami.broker.mirror.shard.LogBytes;
 import io.kagami.broker.partition.Partition;
@@ -16,6 +14,7 @@ import io.kagami.log.StartDigest;
 import io.kagami.log.StorageFault;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.core.align.Salvaged;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
@@ -124,24 +123,14 @@ public final class LocalBroker implements LocalPartitions {
     }
 
     @Override
-    public CompletionStage<Position> advanceStart(MirrorPartition partition, long startOffset) {
-        return on(partition, local -> local.advanceStart(startOffset));
-    }
-
-    @Override
-    public CompletionStage<Position> truncateTo(MirrorPartition partition, long endOffset) {
-        return truncate(partition, view -> Truncations.at(view, view.endIfTruncated(endOffset)));
-    }
-
-    private CompletionStage<Position> truncate(MirrorPartition partition, Function<LogView, Truncation> plan) {
+    public CompletionStage<Position> remove(MirrorPartition partition, Removal removal) {
         return on(partition, local -> {
             int tenure = local.tenure();
-            return CompletableFuture.supplyAsync(() -> plan.apply(local.view()), local.loop())
-                    .thenCompose(truncation -> local.truncateAlone(truncation)
-                            .thenCompose(alone -> alone.isPresent()
-                                    ? CompletableFuture.completedFuture(alone.get())
-                                    : changes.truncate(idOf(local), tenure, truncation)
-                                            .thenApply(done -> position(local, local.view()))));
+            return local.remove(removal)
+                    .thenCompose(proposal -> proposal.isEmpty()
+                            ? CompletableFuture.completedFuture(position(local, local.view()))
+                            : changes.truncate(idOf(local), tenure, proposal.get())
+                                    .thenApply(done -> position(local, local.view())));
         });
     }
 
@@ -189,11 +178,6 @@ public final class LocalBroker implements LocalPartitions {
     public boolean wasCompacted(MirrorPartition partition) {
         return view(partition, (local, view) -> view.compactedTo() > view.startOffset())
                 .orElse(false);
-    }
-
-    @Override
-    public CompletionStage<Position> restartAt(MirrorPartition partition, long offset) {
-        return truncate(partition, view -> Truncation.restartAt(offset));
     }
 
     @Override

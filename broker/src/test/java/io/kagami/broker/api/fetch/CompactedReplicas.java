@@ -292,7 +292,7 @@ final class CompactedReplicas implements AutoCloseable {
         Compactor compactor = new Compactor(
                 new RecordRewriter(1 << 20), Pace.UNLIMITED, new Compactor.Limits(1 << 14, 0.9, 4096, 1 << 20));
         try {
-            log.log().compact(compactor, nowMs.get(), log.bound(), log.removalBound(), task -> {
+            log.compaction().run(compactor, nowMs.get(), task -> {
                 beforeSwap.run();
                 log.loop().execute(task);
             });

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Cleaner;
 import io.kagami.sim.world.Node;
 import java.util.List;
@@ -46,9 +47,11 @@ class CompactedSourceRepairTest extends DamageScenarios {
         world.world.nodes().forEach(node -> Harm.VALUE.to(batch(node, 1, 1)));
         for (int pass = 0; pass < 2; pass++) {
             assertThat(scrub()).isOne();
-            world.await("the ledger entry", () -> !world.ledger().isEmpty());
+            world.await("the ledger entry", () -> world.ledger().stream()
+                    .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.DAMAGED));
             assertThat(consume(0, 6)).containsOnlyKeys(0L, 1L, 2L, 3L, 5L);
             assertThat(world.ledger())
+                    .filteredOn(entry -> entry.kind() != LedgerEntry.Kind.SOURCE_RECREATED)
                     .extracting(LedgerEntry::kind, LedgerEntry::firstOffset, LedgerEntry::lastOffset)
                     .containsExactly(tuple(LedgerEntry.Kind.DAMAGED, 4L, 4L));
         }
@@ -69,6 +72,20 @@ class CompactedSourceRepairTest extends DamageScenarios {
         simulate(() -> {
             mirrorKeys("delete");
             overwrite(true);
+            assertOnlyTheDamagedBatchIsLost();
+        });
+    }
+
+    @Test
+    void aRecreatedTopicIsNeitherUsedNorAwaited() {
+        simulate(() -> {
+            mirrorKeys("compact");
+            create(1);
+            put("u", "v", "w", "x", "y", "z");
+            world.await(
+                    "the failure",
+                    () -> world.state("t0", 0).error() != null
+                            && world.state("t0", 0).error().is(StatusCode.TOPIC_RECREATED));
             assertOnlyTheDamagedBatchIsLost();
         });
     }

@@ -1,5 +1,6 @@
 package io.kagami.mirror.core.cut;
 
+import io.kagami.log.core.Removal;
 import io.kagami.protocol.status.Notice;
 
 /**
@@ -21,5 +22,15 @@ public record CutPlan(
         long bytes) {
     public static CutPlan refused(Notice problem) {
         return new CutPlan(problem, -1, -1, 0, 0, 0, 0);
+    }
+
+    /** Requires a truncation offset. */
+    public Removal removal() {
+        return Removal.from(truncationOffset, Removal.Reason.CONSISTENT_FAILOVER);
+    }
+
+    /** What the removal takes from the log as it was scanned. */
+    public Removal.Extent extent() {
+        return removal().extentIn(startOffset, truncationOffset + offsets);
     }
 }

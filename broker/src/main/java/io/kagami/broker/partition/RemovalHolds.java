@@ -1,0 +1,79 @@
+package io.kagami.broker.partition;
+
+import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.partition.LogUpkeep.Phases;
+import io.kagami.log.core.Hold;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.cut.CutHold;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/** Finds the offset of each {@link Hold} for the replicas of this node. Thread-safe. */
+final class RemovalHolds {
+    static final long NONE = Long.MAX_VALUE;
+
+    private final Supplier<ClusterImage> image;
+    private final CleaningGate cleaning;
+    private volatile Phases phases = (topic, partition) -> null;
+
+    RemovalHolds(Supplier<ClusterImage> image, CleaningGate cleaning) {
+        this.image = image;
+        this.cleaning = cleaning;
+    }
+
+    void phases(Phases known) {
+        phases = known;
+    }
+
+    /** Forgets the topics that are no longer mirrored. */
+    void prune() {
+        cleaning.prune(image.get());
+    }
+
+    /** The offset from which the hold keeps the log, or {@link #NONE}. */
+    long offsetOf(Hold hold, LocalPartition partition) {
+        return switch (hold) {
+            case UNCOMMITTED -> partition.highWatermark();
+            case ALIGNMENT ->
+                partition.isReadOnly() && !followsSource(partition)
+                        ? partition.mirrorWrites().commonEndOffset()
+                        : NONE;
+            case CONFIGS -> hasUncomparedLimits(partition) ? partition.view().startOffset() : NONE;
+            case CUT_RECORDS -> cut(partition).retentionOffset();
+            case BEYOND_CUT -> cut(partition).compactionOffset();
+            case CUT_START -> cut(partition).startOffset();
+            case PUSH -> pushedEnd(partition);
+            case FOLLOWERS -> partition.role().removalBound();
+        };
+    }
+
+    private boolean followsSource(LocalPartition partition) {
+        return partition.tenure() != Partition.NOT_LEADER
+                && mirroredTopic(partition)
+                        .filter(topic -> phases.of(topic, partition.partition()) == Phase.MIRRORING)
+                        .isPresent();
+    }
+
+    private boolean hasUncomparedLimits(LocalPartition partition) {
+        return mirroredTopic(partition).isPresent()
+                && !cleaning.allows(partition.topicId(), partition.log().options());
+    }
+
+    private CutHold cut(Partition partition) {
+        return cleaning.hold(image.get(), partition.topicId(), partition.partition());
+    }
+
+    private long pushedEnd(Partition partition) {
+        return image.get()
+                .topic(partition.topicId())
+                .filter(topic -> topic.role().isPushed())
+                .map(topic ->
+                        topic.push().partitions().get(partition.partition()).confirmedOffset())
+                .orElse(NONE);
+    }
+
+    private Optional<TopicImage> mirroredTopic(Partition partition) {
+        return Optional.ofNullable(image.get().topics().get(partition.topic())).filter(TopicImage::mirrored);
+    }
+}

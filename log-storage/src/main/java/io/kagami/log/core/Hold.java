@@ -1,0 +1,21 @@
+package io.kagami.log.core;
+
+/** A reason to keep records that a {@link Removal} could otherwise take. Each hold has an offset from which a log stays as it is. */
+public enum Hold {
+    /** An election may truncate the records from the high watermark on, so they must not replace older ones. */
+    UNCOMMITTED,
+    /** An alignment may truncate the records that are not known to be common with the source. */
+    ALIGNMENT,
+    /** The mirror has not compared the topic's limits with the source's, so the whole log stays. */
+    CONFIGS,
+    /** A failover to the consistent cut reads these records. */
+    CUT_RECORDS,
+    /** A failover to the consistent cut may drop these records, so they must not replace older ones. */
+    BEYOND_CUT,
+    /** The source still had these records at the time of the consistent cut. */
+    CUT_START,
+    /** The target of a push has not confirmed these records, and could miss a tombstone. */
+    PUSH,
+    /** A follower has not fetched these tombstones and transaction markers. */
+    FOLLOWERS
+}
