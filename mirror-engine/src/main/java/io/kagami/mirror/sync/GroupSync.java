@@ -426,7 +426,7 @@ final class GroupSync {
             if (weight > 0 && !longIds.contains(group) && longCharacters + weight > LongNames.CHARACTERS_MAX) {
                 problems.failed("group " + Printable.of(group)
                         + " is not synced, because the mirror has reached its limit on long group IDs;"
-                        + " delete the group on the source, or add it to groups.exclude");
+                        + " add it to groups.exclude, or delete it with its offsets on the source");
                 return false;
             }
             count(group);
@@ -573,7 +573,7 @@ final class GroupSync {
                 problems.failed(
                         item.at().topic(),
                         "group " + Printable.of(item.key().group())
-                                + " is a share group on only one of the clusters; delete it on the destination, or add it to groups.exclude");
+                                + " is a share group on only one of the clusters; add it to groups.exclude, or delete it with its offsets on the destination");
             }
             return other;
         }

@@ -147,7 +147,7 @@ abstract class ReconciledGroups<
             throw new GroupRefusal(
                     Errors.COORDINATOR_NOT_AVAILABLE,
                     "This partition of the coordinator has " + groupsMax + " " + type()
-                            + " groups, which is its limit. Delete unused groups.");
+                            + " groups, which is its limit. Reuse a group ID, or delete unused groups with their offsets.");
         }
         D draft = draftOf(newGroup(LongNames.share(groupId)));
         if (other != null) {
@@ -199,7 +199,7 @@ abstract class ReconciledGroups<
     static GroupRefusal noRoom() {
         return new GroupRefusal(
                 Errors.COORDINATOR_NOT_AVAILABLE,
-                "The coordinator has reached its memory limit. Delete unused groups, or raise coordinator.state.max.bytes.");
+                "The coordinator has reached its memory limit. Raise coordinator.state.max.bytes, or delete unused groups with their offsets.");
     }
 
     /** Each member's record has both IDs in its key. */

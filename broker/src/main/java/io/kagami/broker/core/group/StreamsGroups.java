@@ -157,7 +157,7 @@ final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsDraft, S
                 throw new GroupRefusal(
                         Errors.GROUP_ID_NOT_FOUND,
                         "Group " + Printable.shorten(request.groupId())
-                                + " is not a streams group. Delete it, or use another application.id.");
+                                + " is not a streams group. Use another application.id, or delete it with its offsets.");
             }
             StreamsDraft draft = draft(request.groupId(), request.memberEpoch() == JOINING);
             return out.reply(
