@@ -21,9 +21,12 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AlterConfigOp;
+import org.apache.kafka.clients.admin.ConfigEntry;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -36,8 +39,7 @@ class UndoGuideIT {
     private static final String RETENTION = "retention";
     private static final String POLICY = "policy";
     private static final List<String> TOPICS = List.of(DELETED, RECREATED, RETENTION, POLICY);
-    private static final Map<String, String> CONFIGS =
-            Map.of("cleanup.policy", "delete", "retention.ms", "2592000000", "segment.ms", "1000");
+    private static final Map<String, String> CONFIGS = Map.of("retention.ms", "2592000000", "segment.ms", "1000");
     private static final String GROUP = "billing";
     private static final int PARTITIONS = 3;
     private static final int RECORDS = 300;
@@ -64,7 +66,10 @@ class UndoGuideIT {
         List<VisibleRecord> newer = makeMistakes();
 
         TopicConfigs.set(kafka.bootstrap(), RETENTION, CONFIGS);
-        TopicConfigs.set(kafka.bootstrap(), POLICY, CONFIGS);
+        AlterConfigOp revert = new AlterConfigOp(new ConfigEntry("cleanup.policy", null), AlterConfigOp.OpType.DELETE);
+        Fill.get(admin.incrementalAlterConfigs(
+                        Map.of(new ConfigResource(ConfigResource.Type.TOPIC, POLICY), List.of(revert)))
+                .all());
         follow("2. Fail over");
         TOPICS.forEach(topic -> kept.addAll(write(nodes.bootstrap(), topic, "on Kagami", 5, 5)));
         follow("3. Push");

@@ -116,6 +116,34 @@ class UndoTest {
     }
 
     @Test
+    void recordsAboveARetentionGapAreSalvaged() {
+        simulate(world -> {
+            long offset = mirror(world);
+            shortenRetention(world);
+            world.log(0).appendBatch(5, 10);
+            long gapEnd = world.log(0).end;
+            world.log(0).trim(gapEnd);
+            world.log(0).appendBatch(2, 10);
+
+            undo(world, StatusCode.PUSH_RECREATES, offset);
+            assertThat(world.salvaged(0)).containsOnlyKeys(gapEnd, gapEnd + 1);
+        });
+    }
+
+    @Test
+    void aPlainPushDoesNotContinueATargetThatHasCompactedHeldRecords() {
+        simulate(world -> {
+            long offset = mirror(world);
+            world.source.configs.get(TOPIC).put("cleanup.policy", "compact");
+            world.log(0).history.remove(offset);
+            world.mirror.run(SYNCS_MS);
+            ok(world.operator.stop(TOPIC));
+
+            assertThat(codes(world.operator.push(TOPIC))).startsWith(StatusCode.PUSH_DIFFERS);
+        });
+    }
+
+    @Test
     void anIntactTopicIsNotRecreated() {
         simulate(world -> {
             long offset = mirror(world);

@@ -2,7 +2,7 @@ package io.kagami.mirror.coordinator.operation;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -73,8 +73,9 @@ public record TopicSelection(List<LocalTopic> topics, List<TopicResult> refused,
         List<LocalTopic> kept = new ArrayList<>();
         List<TopicResult> results = new ArrayList<>(refused);
         for (LocalTopic topic : topics) {
-            if (RetentionRules.isStartHeld(
-                            mirror.destinationConfigs(mirror.cluster().configs().overrides(topic.name())))
+            if (HeldRecords.marked(mirror.destinationConfigs(
+                                    mirror.cluster().configs().overrides(topic.name())))
+                            .any()
                     && !isNamed(words, topic.name())) {
                 results.add(TopicResults.invalidState(topic.name(), StatusCode.RECOVER_LEAVES_OUT.of()));
             } else {

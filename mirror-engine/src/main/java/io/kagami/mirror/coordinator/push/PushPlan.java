@@ -4,7 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.config.DestinationConfigs;
-import io.kagami.mirror.core.config.RetentionRules;
+import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
@@ -306,7 +306,8 @@ final class PushPlan {
      */
     private CompletableFuture<List<Notice>> obstaclesWithHistory() {
         List<Notice> obstacles = obstacles();
-        boolean suspect = mayRecreate || RetentionRules.isStartHeld(peers.localConfigs(local.name()));
+        boolean suspect = mayRecreate
+                || HeldRecords.marked(peers.localConfigs(local.name())).any();
         if (!obstacles.isEmpty()
                 || !suspect
                 || peers.mirror().compacted(local.name())
