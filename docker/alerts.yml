@@ -131,7 +131,15 @@ groups:
           severity: critical
         annotations:
           summary: "The source of mirror {{ $labels.mirror }} has received {{ $value }} records since the drain, which are not mirrored."
-          remedy: "Move the remaining producers to the destination. Find their topics with kagami mirrors describe -- {{ $labels.mirror }}"
+          remedy: "Move the remaining producers to the destination. Save their records with kagami mirrors salvage --topics all -- {{ $labels.mirror }}"
+
+      - alert: KagamiSourceHasTail
+        expr: max by (job, mirror) (kagami_mirror_source_tail_records - kagami_mirror_source_records_after_drain) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "The source of mirror {{ $labels.mirror }} has {{ $value }} records of stopped topics that the destination lacks."
+          remedy: "Unless this is a drill, stop the source's producers and save the records with kagami mirrors salvage --topics all -- {{ $labels.mirror }}"
 
       - alert: KagamiForwardingUnavailable
         expr: sum by (job, mirror) (kagami_mirror_forward_unavailable_partitions) > 0

@@ -110,6 +110,20 @@ tests:
         exp_samples:
           - {labels: '{alertname="KagamiSourceWrittenAfterDrain"}', value: 1}
 
+  - name: the source returns with a tail at minute 2, which is saved at minute 4
+    interval: 1m
+    input_series:
+      - {series: 'kagami_mirror_source_tail_records{job="kagami", mirror="m"}', values: 0 0 437 437 0}
+      - {series: 'kagami_mirror_source_records_after_drain{job="kagami", mirror="m"}', values: 0x4}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 2m
+        exp_samples:
+          - {labels: '{alertname="KagamiSourceHasTail"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 4m
+        exp_samples: []
+
   - name: one cut is lost at minute 2, and another stops advancing
     interval: 1m
     input_series:

@@ -10,16 +10,28 @@ import io.kagami.protocol.client.Reply;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.records.RecordView;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.OptionalInt;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.message.DescribeProducersRequestData;
+import org.apache.kafka.common.message.DescribeProducersResponseData;
+import org.apache.kafka.common.message.FetchRequestData;
+import org.apache.kafka.common.message.FetchResponseData;
+import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
+import org.apache.kafka.common.message.ListOffsetsRequestData;
+import org.apache.kafka.common.message.ListOffsetsResponseData;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartitionResponse;
+import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
@@ -37,7 +49,10 @@ public final class FakePartitions implements ClusterClient {
     public enum Next {
         /** Stored, but the answer is lost with the connection. */
         LOSE_ANSWER,
-        REFUSE_CONNECTION
+        REFUSE_CONNECTION,
+        /** The command is interrupted while it waits for the response, before or after the batch is stored. */
+        INTERRUPT_UNSTORED,
+        INTERRUPT_STORED
     }
 
     public final Deque<Object> next = new ArrayDeque<>();
@@ -45,6 +60,13 @@ public final class FakePartitions implements ClusterClient {
     public int recordsMax = Integer.MAX_VALUE;
     private final int partitions;
     private int sequence;
+    private long producerId = 6;
+    private final NavigableMap<Long, BatchView> log = new TreeMap<>();
+
+    /** How many of the last records are above the high watermark. */
+    public int unreplicated;
+
+    public boolean forgetsProducers;
 
     public FakePartitions(int partitions) {
         this.partitions = partitions;
@@ -75,8 +97,12 @@ public final class FakePartitions implements ClusterClient {
         }
         if (now instanceof PartitionProduceResponse refusal) {
             answer = refusal;
-        } else {
+        } else if (now != Next.INTERRUPT_UNSTORED) {
             store(data, answer);
+        }
+        if (now == Next.INTERRUPT_UNSTORED || now == Next.INTERRUPT_STORED) {
+            Thread.currentThread().interrupt();
+            return new CompletableFuture<>();
         }
         if (now == Next.LOSE_ANSWER) {
             return CompletableFuture.failedFuture(new ConnectionClosed("closed by the peer", null));
@@ -84,6 +110,41 @@ public final class FakePartitions implements ClusterClient {
         ProduceResponseData response = new ProduceResponseData();
         response.responses().add(new TopicProduceResponse().setName(TOPIC).setPartitionResponses(List.of(answer)));
         return CompletableFuture.completedFuture(new Answer(response));
+    }
+
+    private ApiMessage read(ApiMessage request) {
+        if (request instanceof ListOffsetsRequestData list) {
+            var asked = list.topics().get(0).partitions().get(0);
+            var found = new ListOffsetsPartitionResponse()
+                    .setPartitionIndex(asked.partitionIndex())
+                    .setOffset(asked.timestamp() == -1 ? stored.size() - unreplicated : 0);
+            return new ListOffsetsResponseData()
+                    .setTopics(List.of(
+                            new ListOffsetsTopicResponse().setName(TOPIC).setPartitions(List.of(found))));
+        }
+        if (request instanceof FetchRequestData fetch) {
+            BatchView batch = log.floorEntry(
+                            fetch.topics().get(0).partitions().get(0).fetchOffset())
+                    .getValue();
+            var found = new FetchResponseData.PartitionData().setRecords(RecordBatches.toRecords(batch.bytes()));
+            return new FetchResponseData()
+                    .setResponses(List.of(new FetchableTopicResponse().setPartitions(List.of(found))));
+        }
+        var last = new DescribeProducersResponseData.ProducerState()
+                .setProducerId(producerId)
+                .setLastSequence(sequence - 1);
+        var found = new DescribeProducersResponseData.PartitionResponse()
+                .setPartitionIndex(((DescribeProducersRequestData) request)
+                        .topics()
+                        .iterator()
+                        .next()
+                        .partitionIndexes()
+                        .get(0))
+                .setActiveProducers(forgetsProducers ? List.of() : List.of(last));
+        return new DescribeProducersResponseData()
+                .setTopics(List.of(new DescribeProducersResponseData.TopicResponse()
+                        .setName(TOPIC)
+                        .setPartitions(List.of(found))));
     }
 
     private void store(PartitionProduceData data, PartitionProduceResponse answer) {
@@ -101,6 +162,11 @@ public final class FakePartitions implements ClusterClient {
             answer.setErrorCode((short) 45);
             return;
         }
+        ByteBuffer copy = ByteBuffer.allocate(batch.sizeInBytes())
+                .put(batch.bytes())
+                .putLong(0, stored.size())
+                .flip();
+        log.put((long) stored.size(), RecordBatches.of(copy).get(0));
         sequence += records.size();
         answer.setBaseOffset(stored.size()).setLogAppendTimeMs(-1);
         records.forEach(record -> stored.add(data.index() + " " + record.timestamp() + " " + text(record.key()) + "="
@@ -111,7 +177,7 @@ public final class FakePartitions implements ClusterClient {
                                 + text(record.headers().get(0).value()))));
     }
 
-    private static String text(java.nio.ByteBuffer bytes) {
+    private static String text(ByteBuffer bytes) {
         return bytes == null
                 ? "null"
                 : java.nio.charset.StandardCharsets.UTF_8
@@ -136,8 +202,8 @@ public final class FakePartitions implements ClusterClient {
     @Override
     public CompletableFuture<Reply> sendToAny(ApiMessage request) {
         sequence = 0;
-        return CompletableFuture.completedFuture(
-                new Answer(new InitProducerIdResponseData().setProducerId(7).setProducerEpoch((short) 0)));
+        return CompletableFuture.completedFuture(new Answer(
+                new InitProducerIdResponseData().setProducerId(++producerId).setProducerEpoch((short) 0)));
     }
 
     @Override
@@ -155,7 +221,9 @@ public final class FakePartitions implements ClusterClient {
 
             @Override
             public CompletableFuture<Reply> send(ApiMessage request, int versionMax) {
-                return produce((ProduceRequestData) request);
+                return request instanceof ProduceRequestData write
+                        ? produce(write)
+                        : CompletableFuture.completedFuture(new Answer(read(request)));
             }
 
             @Override

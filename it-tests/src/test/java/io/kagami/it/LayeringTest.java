@@ -53,6 +53,7 @@ class LayeringTest {
                     ".coordinator.push.core",
                     ".coordinator.restore",
                     ".coordinator.restore.core",
+                    ".coordinator.tail",
                     ".coordinator.stop",
                     ".coordinator.stop.core",
                     ".coordinator.cut",

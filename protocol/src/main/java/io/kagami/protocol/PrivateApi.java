@@ -82,7 +82,8 @@ public enum PrivateApi {
     /** Also on the controller listener, as the next two. */
     START_SCRUB(10029, 0, ScrubRequest.class, ScrubResponse.class),
     DESCRIBE_SCRUB(10030, 0, ScrubRequest.class, ScrubResponse.class),
-    DESCRIBE_NODE_VERSIONS(10031, 0, NodeVersionsRequest.class, NodeVersionsResponse.class);
+    DESCRIBE_NODE_VERSIONS(10031, 0, NodeVersionsRequest.class, NodeVersionsResponse.class),
+    SALVAGE_MIRROR_TOPICS(10032, 0, MirrorTopicsRequest.class, MirrorResponse.class);
 
     private static final PrivateApi[] VALUES = values();
 

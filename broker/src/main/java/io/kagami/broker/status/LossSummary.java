@@ -97,10 +97,13 @@ record LossSummary(String headline, String detail, Severity severity, String com
         Instant first = Instant.ofEpochSecond(firstMs / 1000);
         Instant last = Instant.ofEpochSecond(loss.stoppedAtMs() / 1000);
         boolean written = mirror.health().notes().stream().anyMatch(note -> note.is(StatusCode.SOURCE_WRITTEN));
+        boolean tail = mirror.health().notes().stream().anyMatch(note -> note.is(StatusCode.SOURCE_TAIL));
         return new LossSummary(
                 (loss.drained() ? "The drain lost " : "The failover lost ")
                         + LossText.amount(loss)
-                        + (written ? ", but the source has received more since" : ""),
+                        + (written
+                                ? ", but the source has received more since"
+                                : tail ? "; the source has records to salvage" : ""),
                 count + " failed over " + (first.equals(last) ? "at " : "between " + first + " and ") + last + "."
                         + (loss.drained() && loss.exact()
                                 ? ""
@@ -111,7 +114,9 @@ record LossSummary(String headline, String detail, Severity severity, String com
                                                         : "or less before each topic's failover")
                                         + " Later writes to the source are not counted.")
                         + (loss.aborted() == 0 ? "" : " Open transactions were aborted."),
-                loss.exact() && loss.records() == 0 && loss.aborted() == 0 && !written ? Severity.OK : Severity.WARNING,
+                loss.exact() && loss.records() == 0 && loss.aborted() == 0 && !written && !tail
+                        ? Severity.OK
+                        : Severity.WARNING,
                 command);
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.cli.export;
 
+import io.kagami.cli.wire.LeaderReader;
 import io.kagami.cli.wire.Refused;
 import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 
@@ -80,7 +82,7 @@ public final class PartitionExport {
         try (SegmentWriter segments = new SegmentWriter(directory, startOffset, segmentBytes)) {
             while (nextOffset < endOffset) {
                 progress.accept(segments.bytes());
-                Optional<PartitionData> fetched = leader.fetch(nextOffset, lastEpoch);
+                Optional<PartitionData> fetched = leader.fetch(nextOffset, lastEpoch, IsolationLevel.READ_COMMITTED);
                 if (fetched.isEmpty() || !append(fetched.get(), endOffset, segments)) {
                     return Optional.empty();
                 }

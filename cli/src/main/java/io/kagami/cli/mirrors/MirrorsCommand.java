@@ -23,6 +23,7 @@ import io.kagami.cli.mirrors.role.RecoverAction;
 import io.kagami.cli.mirrors.role.RestoreAction;
 import io.kagami.cli.mirrors.role.ResumeAction;
 import io.kagami.cli.mirrors.role.StartAction;
+import io.kagami.cli.salvage.SalvageAction;
 import io.kagami.cli.view.Screen;
 import java.util.Collection;
 import java.util.LinkedHashMap;
@@ -51,7 +52,7 @@ public final class MirrorsCommand implements Callable<Integer> {
             Map.entry("Set up", List.of("plan", "create", "apply", "start")),
             Map.entry("Watch", List.of("list", "describe", "check", "verify")),
             Map.entry("Switch", List.of("forward", "drain", "failover", "receipt")),
-            Map.entry("Return", List.of("restore", "push", "handover")),
+            Map.entry("Return", List.of("salvage", "restore", "push", "handover")),
             Map.entry("Manage", List.of("pause", "resume", "recover", "operations", "wait", "delete")));
 
     /** The words that other tools use for a subcommand. */
@@ -75,6 +76,7 @@ public final class MirrorsCommand implements Callable<Integer> {
         ACTIONS.put("failover", FailoverAction::new);
         ACTIONS.put("receipt", ReceiptAction::new);
         ACTIONS.put("recover", RecoverAction::new);
+        ACTIONS.put("salvage", SalvageAction::new);
         ACTIONS.put("restore", RestoreAction::new);
         ACTIONS.put("push", PushAction::new);
         ACTIONS.put("handover", HandoverAction::new);
@@ -139,7 +141,7 @@ public final class MirrorsCommand implements Callable<Integer> {
         return new MirrorFlags(spec.commandLine(), this::action).help();
     }
 
-    /** One line for each subcommand, with its task in the first column. */
+    /** One line for each subcommand, with its task in the first column. {@code resume} shares that of {@code pause}, so that the page fits a terminal. */
     public static String commandsByTask(CommandSpec mirrors) {
         StringBuilder text = new StringBuilder();
         for (Map.Entry<String, List<String>> task : TASKS) {
@@ -148,7 +150,12 @@ public final class MirrorsCommand implements Callable<Integer> {
                 CommandLine subcommand = mirrors.subcommands().get(name);
                 if (subcommand != null) {
                     String summary = subcommand.getCommandSpec().usageMessage().description()[0];
-                    text.append("%-8s%-11s%s%n".formatted(heading, name, summary.replaceFirst("\\.$", "")));
+                    String layout = switch (name) {
+ case "pause" -> "%-8s%-11s%s";
+ case "resume" -> "%s  |  %s  %s%n";
+ default -> "%-8s%-11s%s%n";
+};
+text.append(layout.formatted(heading, name, summary.replaceFirst("\\.$", "")));
                     heading = "";
                 }
             }

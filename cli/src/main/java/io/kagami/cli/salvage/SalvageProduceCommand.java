@@ -3,11 +3,13 @@ package io.kagami.cli.salvage;
 import io.kagami.cli.Shell;
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.connection.ConnectionOptions;
+import io.kagami.cli.file.FileReason;
 import io.kagami.cli.view.Bar;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LivePanel;
 import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
+import io.kagami.cli.wire.LeaderReader;
 import io.kagami.cli.wire.PartitionWriter;
 import io.kagami.cli.wire.PartitionWriter.NotStored;
 import io.kagami.cli.wire.Refused;
@@ -16,7 +18,10 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordHeader;
 import io.kagami.protocol.records.RecordView;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -24,7 +29,9 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -42,7 +49,7 @@ import picocli.CommandLine.Spec;
         description = {
             "Produce the records of backup files to a topic on any Kafka cluster.",
             "Keys, values, headers and timestamps are preserved. Control records and "
-                    + "records of aborted or open transactions are skipped."
+                    + "records of aborted or open transactions are skipped, as are those that an earlier run has produced."
         },
         footer = {
             "  # Preview, then produce",
@@ -108,16 +115,16 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             jobs.add(new Job(SalvagedRecords.of(file), partition == null ? partitionOf(file) : partition));
         }
         try (Wire wire = connection.connect(clusters)) {
-            check(wire, jobs);
+            ClusterMetadata metadata = wire.metadata(List.of(topic));
+            check(wire, metadata.topics().get(topic), jobs);
             if (!json) {
                 jobs.forEach(this::tell);
             }
             List<Writing> writings =
-                    jobs.stream().map(job -> new Writing(wire, job)).toList();
+                    jobs.stream().map(job -> new Writing(wire, metadata, job)).toList();
             try {
-                if (yes) {
-                    writings.forEach(Writing::run);
-                } else {
+                writings.forEach(Writing::run);
+                if (!yes) {
                     screen.err().println("Nothing was written. Run again with --yes to produce the records.");
                 }
             } finally {
@@ -143,15 +150,14 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         return Integer.parseInt(number);
     }
 
-    private void check(Wire wire, List<Job> jobs) {
-        ClusterMetadata.Topic known = wire.metadata(List.of(topic)).topics().get(topic);
+    private void check(Wire wire, ClusterMetadata.Topic known, List<Job> jobs) {
         if (known == null) {
             throw new Refused("There is no topic " + topic + " at " + wire.address());
         }
         wire.check(known.errorCode(), null, "Topic " + topic);
         int count = known.partitions().size();
         for (Job job : jobs) {
-            if (job.partition() >= count) {
+            if (job.partition() < 0 || job.partition() >= count) {
                 throw new Refused("Topic " + topic + " has " + Numbers.of(count, "partition") + " at " + wire.address()
                         + ", so " + job.records().file() + " cannot be produced to partition " + job.partition()
                         + ": choose one with --partition");
@@ -199,39 +205,103 @@ public final class SalvageProduceCommand implements Callable<Integer> {
     private final class Writing {
         private final Job job;
         private final PartitionWriter writer;
+        private final LeaderReader reader;
+        private final Path journalFile;
         private final LivePanel panel = new LivePanel(screen);
         private final List<RecordView> batch = new ArrayList<>();
         private Codec codec = Codec.NONE;
         private long batchBytes;
         private long written;
         private long passed;
+        private long repeated;
 
-        Writing(Wire wire, Job job) {
+        Writing(Wire wire, ClusterMetadata metadata, Job job) {
+            ClusterMetadata.Topic known = metadata.topics().get(topic);
             this.job = job;
             this.writer = new PartitionWriter(wire, topic, job.partition(), PATIENCE);
+            this.reader = new LeaderReader(
+                    wire,
+                    known,
+                    known.partitions().stream()
+                            .filter(each -> each.partition() == job.partition())
+                            .findAny()
+                            .orElseThrow(),
+                    screen::printError);
+            String target = metadata.clusterId() + "/" + known.topicId() + "/" + writer;
+            this.journalFile = job.records()
+                    .file()
+                    .toAbsolutePath()
+                    .resolveSibling("produced-" + UUID.nameUUIDFromBytes(target.getBytes(StandardCharsets.UTF_8)));
         }
 
         void run() {
-            try {
+            try (ProduceJournal journal = openJournal()) {
+                journal.load(this::outcomeOf);
+                Predicate<RecordView> produced = journal.produced();
                 job.records().forEach((from, record) -> {
                     if (record.offset() < fromOffset) {
                         passed++;
-                        return;
+                    } else if (produced.test(record)) {
+                        repeated++;
+                    } else if (yes) {
+                        add(record, from.codec(), journal);
                     }
-                    long size = size(record);
-                    if (batchBytes + size > BATCH_BYTES_MAX
-                            || batch.size() == BATCH_RECORDS_MAX
-                            || codec != from.codec()) {
-                        flush();
-                    }
-                    codec = from.codec();
-                    batchBytes += size;
-                    batch.add(record);
                 });
-                flush();
+                flush(journal);
             } finally {
                 panel.erase();
             }
+            if (repeated > 0 && !json) {
+                screen.out()
+                        .println("Skipped " + Numbers.of(repeated, "record") + " that " + writer
+                                + " has already received, according to " + journalFile + ".");
+            }
+            if (yes) {
+                printResult();
+            }
+        }
+
+        private ProduceJournal openJournal() {
+            try {
+                return yes || Files.exists(journalFile)
+                        ? ProduceJournal.open(journalFile, yes)
+                        : ProduceJournal.none(journalFile);
+            } catch (IOException e) {
+                String problem = "the journal " + journalFile + " cannot be opened: " + FileReason.of(e);
+                if (Files.exists(journalFile)) {
+                    throw new Refused(
+                            "An earlier run has produced records, but " + problem
+                                    + ". Run the command as that file's owner.",
+                            e);
+                }
+                screen.printError(
+                        "Warning: " + problem + ". A repeat of this command would produce the records again.");
+                return ProduceJournal.none(journalFile);
+            }
+        }
+
+        private int outcomeOf(PartitionWriter.Position position, int count) {
+            try {
+                return new InterruptedWrite(reader, position, count).stored(screen::printError);
+            } catch (Refused e) {
+                throw new Refused(
+                        "Cannot find out whether " + writer + " has the last write of an interrupted run. "
+                                + e.getMessage() + " Repeat the command when that is resolved.",
+                        e);
+            }
+        }
+
+        private void add(RecordView record, Codec original, ProduceJournal journal) {
+            long size = size(record);
+            if (batchBytes + size > BATCH_BYTES_MAX || batch.size() == BATCH_RECORDS_MAX || codec != original) {
+                flush(journal);
+            }
+            codec = original;
+            batchBytes += size;
+            batch.add(record);
+        }
+
+        private void printResult() {
             String where =
                     written == 0 ? "" : " at offsets " + writer.firstOffset() + " to " + (writer.endOffset() - 1);
             if (!json) {
@@ -254,6 +324,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             map.put("controlRecords", job.records().controls());
             map.put("abortedRecords", job.records().aborted());
             map.put("unfinishedRecords", job.records().unfinished());
+            map.put("alreadyWritten", repeated);
             map.put("dryRun", !yes);
             map.put("written", written);
             map.put("firstOffset", Json.known(written == 0 ? -1 : writer.firstOffset()));
@@ -261,20 +332,25 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             return map;
         }
 
-        private void flush() {
+        private void flush(ProduceJournal journal) {
             if (batch.isEmpty()) {
                 return;
             }
+            journal.begin(writer.next(reader::highWatermark), batch);
             try {
                 writer.write(batch, codec);
             } catch (NotStored e) {
+                if (!e.unknown()) {
+                    journal.end(e.index());
+                }
                 written += e.index();
                 throw explained(e);
             }
             written += batch.size();
+            journal.end(batch.size());
             batch.clear();
             batchBytes = 0;
-            double done = (double) (written + passed) / job.records().count();
+            double done = (double) (written + passed + repeated) / job.records().count();
             panel.draw(List.of(Bar.of(done, BAR_WIDTH, screen.unicode()) + " " + Numbers.count(written) + " records to "
                     + writer));
         }
@@ -286,12 +362,14 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                     ? ""
                     : " The broker rejected the record at backup offset "
                             + batch.get(e.culprit()).offset() + ".";
-            String doubt = e.unknown()
+            String doubt = e.unknown() && !Files.exists(journalFile)
                     ? " Later records may have been written too: check the end of " + writer + " first."
                     : "";
             return new Refused(
                     e.getMessage() + "." + culprit + " " + Numbers.of(written, "record") + " of "
-                            + job.records().file() + " were written; resume with --from-offset " + next + "." + doubt,
+                            + job.records().file() + " were written; "
+                            + (Files.exists(journalFile) ? "repeat the command, or " : "")
+                            + "resume with --from-offset " + next + "." + doubt,
                     e);
         }
     }

@@ -55,7 +55,7 @@ final class SalvagedBatches {
         throw new Refused(file + " is corrupt at byte " + at + ": batch checksum mismatch");
     }
 
-    private static ByteBuffer bytes(FileChannel in, long at, int count) throws IOException {
+    static ByteBuffer bytes(FileChannel in, long at, int count) throws IOException {
         ByteBuffer bytes = ByteBuffer.allocate(count);
         while (bytes.hasRemaining()) {
             if (in.read(bytes, at + bytes.position()) < 0) {

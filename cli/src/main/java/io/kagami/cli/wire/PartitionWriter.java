@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -52,6 +53,9 @@ public final class PartitionWriter {
     private long firstOffset = -1;
     private long endOffset = -1;
     private boolean timesReplaced;
+
+    /** Whether an attempt to send the current batch may have stored it. */
+    private boolean unknown;
 
     /**
      * The partition must exist.
@@ -93,6 +97,21 @@ public final class PartitionWriter {
         public boolean unknown() {
             return unknown;
         }
+    }
+
+    /** Identifies a write in the log: its batches have this producer, sequences from this one on, and offsets from this one on. */
+    public record Position(long producerId, int sequence, long offset) {}
+
+    /**
+     * The position of the next write.
+     *
+     * @throws NotStored if the cluster gives no producer ID
+     */
+    public Position next(LongSupplier highWatermark) {
+        if (producerId < 0) {
+            begin(0);
+        }
+        return new Position(producerId, sequence, endOffset < 0 ? highWatermark.getAsLong() : endOffset);
     }
 
     /** Offset of the first record that was written, -1 before that. */
@@ -147,17 +166,17 @@ public final class PartitionWriter {
     private NotStored refused(PartitionProduceResponse answer, int from, int count) {
         String text = this + " rejected the batch: " + Wire.sentence(answer.errorCode(), answer.errorMessage());
         if (answer.recordErrors().isEmpty()) {
-            return new NotStored(text, from, count == 1 ? from : -1, false);
+            return new NotStored(text, from, count == 1 ? from : -1, unknown);
         }
         BatchIndexAndErrorMessage first = answer.recordErrors().get(0);
         String why = first.batchIndexErrorMessage();
-        return new NotStored(why == null ? text : text + ": " + why, from, from + first.batchIndex(), false);
+        return new NotStored(why == null ? text : text + ": " + why, from, from + first.batchIndex(), unknown);
     }
 
     /** The last answer, which is none that asks to come again. */
     private PartitionProduceResponse send(ByteBuffer batch, int from) {
         long deadline = System.nanoTime() + patience.toNanos();
-        boolean unknown = false;
+        unknown = false;
         for (boolean first = true; ; first = false) {
             boolean sent = false;
             String why;

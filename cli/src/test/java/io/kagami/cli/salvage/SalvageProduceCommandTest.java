@@ -14,12 +14,17 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.ProduceResponseData.BatchIndexAndErrorMessage;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class SalvageProduceCommandTest {
     private final FakePartitions partitions = new FakePartitions(2);
@@ -118,7 +123,7 @@ class SalvageProduceCommandTest {
         assertThat(produce("--json", "--yes")).isZero();
         assertThat(shell.out()).startsWith("[").endsWith("]\n").contains("\"written\": 5", "\"lastOffset\": 4");
         partitions.recordsMax = 0;
-        assertThat(produce("--json", "--yes")).isEqualTo(1);
+        assertThat(produce("--json", "--yes", "--partition", "0")).isEqualTo(1);
         assertThat(shell.out()).contains("\"dryRun\": false", "\"written\": 0");
     }
 
@@ -131,13 +136,87 @@ class SalvageProduceCommandTest {
         assertThat(shell.err()).as("no word of replaced times").isEmpty();
     }
 
+    private Path journal() throws IOException {
+        try (Stream<Path> files = Files.list(file.getParent())) {
+            return files.filter(each -> !each.toString().endsWith(".batches"))
+                    .findAny()
+                    .orElseThrow();
+        }
+    }
+
+    private void interruptAt(int batch, Next how) {
+        partitions.next.addAll(Collections.nCopies(batch, "all is well"));
+        partitions.next.add(how);
+        int exitCode = produce("--yes");
+        assertThat(Thread.interrupted()).isTrue();
+        assertThat(exitCode).isEqualTo(1);
+    }
+
+    @Test
+    void aRepeatAndAnOverlappingFileWriteOnlyNewRecords() throws IOException {
+        assertThat(produce("--yes")).isZero();
+        assertThat(produce("--json")).isZero();
+        assertThat(shell.out()).contains("\"alreadyWritten\": 5");
+        assertThat(produce("--yes")).isZero();
+        assertThat(partitions.stored).hasSize(5);
+
+        bytes.reset();
+        records(18, 0, "a", "replaces b", "a");
+        file = Files.write(file.resolveSibling("later.batches"), bytes.toByteArray());
+        assertThat(produce("--yes")).isZero();
+        assertThat(partitions.stored).hasSize(7).endsWith("1 1018 null=replaces b", "1 1018 null=a");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, INTERRUPT_STORED",
+        "0, INTERRUPT_UNSTORED",
+        "3, INTERRUPT_UNSTORED",
+        "4, INTERRUPT_STORED",
+        "5, INTERRUPT_UNSTORED",
+        "5, INTERRUPT_STORED"
+    })
+    void anInterruptedRunIsCompletedAlsoWithinADividedBatch(int batch, Next how) {
+        partitions.recordsMax = 1;
+        partitions.forgetsProducers = true;
+        interruptAt(batch, how);
+
+        assertThat(produce("--yes")).isZero();
+        assertThat(partitions.stored).hasSize(5).doesNotHaveDuplicates().isSorted();
+    }
+
+    @Test
+    void aWriteThatIsNotReplicatedYetIsNeitherRepeatedNorCounted() {
+        interruptAt(1, Next.INTERRUPT_STORED);
+        partitions.unreplicated = 1;
+        assertThat(produce("--yes")).isEqualTo(1);
+        assertThat(partitions.stored).hasSize(2);
+
+        partitions.unreplicated = 0;
+        assertThat(produce("--yes")).isZero();
+        assertThat(partitions.stored).hasSize(5).doesNotHaveDuplicates();
+    }
+
+    @Test
+    void aTornJournalIsContinuedAndACorruptOneIsRefused() throws IOException {
+        interruptAt(2, Next.INTERRUPT_UNSTORED);
+        byte[] written = Files.readAllBytes(journal());
+        Files.write(journal(), Arrays.copyOf(written, written.length - 3));
+        assertThat(produce("--yes")).isZero();
+
+        written[3] ^= 1;
+        Files.write(journal(), written);
+        assertThat(produce("--yes")).isEqualTo(1);
+        assertThat(partitions.stored).hasSize(5).doesNotHaveDuplicates();
+    }
+
     @Test
     void batchesThatAreTooLargeAreDivided() {
         partitions.recordsMax = 1;
         assertThat(produce("--yes")).isZero();
         assertThat(partitions.stored).hasSize(5);
         partitions.recordsMax = 0;
-        assertThat(produce("--yes")).isEqualTo(1);
+        assertThat(produce("--yes", "--partition", "0")).isEqualTo(1);
         assertThat(shell.err())
                 .contains("MESSAGE_TOO_LARGE", "the record at backup offset 10", "resume with --from-offset 10");
     }
@@ -175,7 +254,7 @@ class SalvageProduceCommandTest {
         assertThat(shell.run("salvage", "produce", loose.toString(), "--topic", "t", "--yes"))
                 .isEqualTo(2);
         assertThat(shell.err()).contains("--partition N");
-        byte[] torn = java.util.Arrays.copyOf(bytes.toByteArray(), bytes.size() - 3);
+        byte[] torn = Arrays.copyOf(bytes.toByteArray(), bytes.size() - 3);
         Files.write(file, torn);
         assertThat(produce("--yes")).isEqualTo(1);
         assertThat(shell.err()).contains("is incomplete");

@@ -27,9 +27,11 @@ import io.kagami.mirror.coordinator.start.Discovery;
 import io.kagami.mirror.coordinator.start.StartCommand;
 import io.kagami.mirror.coordinator.start.TopicStarter;
 import io.kagami.mirror.coordinator.stop.Defects;
-import io.kagami.mirror.coordinator.stop.DrainWatch;
 import io.kagami.mirror.coordinator.stop.Receipts;
 import io.kagami.mirror.coordinator.stop.StopCommands;
+import io.kagami.mirror.coordinator.tail.TailSalvage;
+import io.kagami.mirror.coordinator.tail.TailWatch;
+import io.kagami.mirror.coordinator.tail.Tails;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
@@ -88,7 +90,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final CutWatch cutWatch;
     private final LagMemory lags;
     private final LagCheckpoints checkpoints;
-    private final DrainWatch drainWatch;
+    private final TailWatch tailWatch;
+    private final TailSalvage tailSalvage;
     private final StopCommands stops;
     private final MirrorCommands commands;
     private final Descriptions descriptions;
@@ -112,7 +115,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
         this.cutWatch = new CutWatch(mirror, cuts);
         this.receipts = new Receipts(mirror, source, leaders, syncs, lags, cuts, this::onReceipt);
-        this.drainWatch = new DrainWatch(mirror, source, receipts);
+        Tails tails = new Tails(mirror, source, receipts);
+        this.tailWatch = new TailWatch(mirror, source, tails);
+        this.tailSalvage = new TailSalvage(mirror, source, peers, tails);
 
         this.switchovers =
                 new Switchovers(mirror, term, source, leaders, new ForwardReports(leaders, syncs::groupsOnSource));
@@ -129,7 +134,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         checkpoints.begin(storedLag);
         discovery.run();
         receipts.begin();
-        drainWatch.schedule();
+        tailWatch.begin();
         Defects.review(mirror, leaders);
         syncs.begin(coveredRows);
         cuts.configured();
@@ -239,6 +244,11 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                         results));
     }
 
+    @Override
+    public CompletionStage<List<TopicResult>> salvage(TopicRequest request) {
+        return tailSalvage.run(request).whenComplete((results, failure) -> tailWatch.publish());
+    }
+
     /** A command that finds nothing to change commits no metadata record, so a deposed coordinator would report success from stale metadata. */
     private CompletionStage<List<TopicResult>> onCurrentMetadata(
             Command command,
@@ -308,7 +318,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
                 lags.recall(statuses),
                 withPartitions,
                 Stream.of(
-                                drainWatch.notes(),
+                                tailWatch.notes(),
                                 starter.notes(),
                                 discovery.notes(),
                                 ForwardCommand.laterTopics(mirror.cluster().topicsOf(mirror.name())),
@@ -335,7 +345,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     @Override
     public CompletionStage<CheckClusterMirrorResponse> check(TopicRequest request, long maxLagMs) {
         return Stages.of(response -> new ReadinessCheck(
-                        mirror, source, leaders, syncs, discovery, receipts, request, maxLagMs, response)
+                        mirror, source, leaders, syncs, discovery, receipts, tailWatch, request, maxLagMs, response)
                 .begin());
     }
 

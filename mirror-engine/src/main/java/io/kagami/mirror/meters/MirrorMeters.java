@@ -55,6 +55,7 @@ public final class MirrorMeters {
     private final AtomicLong groupsActive = new AtomicLong();
     private final AtomicLong configsHeld = new AtomicLong();
     private final AtomicLong revertedTopics = new AtomicLong();
+    private final AtomicLong sourceTail = new AtomicLong();
     private final AtomicLong writtenAfterDrain = new AtomicLong();
     private final AtomicLong cutAtMs = new AtomicLong(NO_CUT);
     private final AtomicLong cutMissing = new AtomicLong();
@@ -82,6 +83,9 @@ public final class MirrorMeters {
                 .tags(tags)
                 .register(registry));
         meters.add(Gauge.builder("kagami.mirror.source.records.after.drain", writtenAfterDrain, AtomicLong::get)
+                .tags(tags)
+                .register(registry));
+        meters.add(Gauge.builder("kagami.mirror.source.tail.records", sourceTail, AtomicLong::get)
                 .tags(tags)
                 .register(registry));
         meters.add(Gauge.builder("kagami.mirror.cut.age.seconds", cutAtMs, at -> secondsSinceCut(at.get()))
@@ -216,8 +220,9 @@ public final class MirrorMeters {
         groupOffsets.increment(committed);
     }
 
-    public void writtenAfterDrain(long records) {
-        writtenAfterDrain.set(records);
+    public void sourceTail(long records, long afterDrain) {
+        sourceTail.set(records);
+        writtenAfterDrain.set(afterDrain);
     }
 
     /**
@@ -250,7 +255,7 @@ public final class MirrorMeters {
         syncedAtMs.get(GROUPS).set(-1);
         syncedAtMs.get(ACLS).set(-1);
         groups(0, 0);
-        writtenAfterDrain(0);
+        sourceTail(0, 0);
         cut(-1, false);
     }
 

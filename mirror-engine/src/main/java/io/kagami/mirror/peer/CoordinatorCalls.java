@@ -41,6 +41,9 @@ public interface CoordinatorCalls {
     /** Turns forwarding on or off. The causes of each result are its plan. */
     CompletionStage<List<TopicResult>> forward(TopicRequest request);
 
+    /** Saves the records that only the source of stopped topics has, for a few seconds. Requires format version 9. */
+    CompletionStage<List<TopicResult>> salvage(TopicRequest request);
+
     CompletionStage<MirrorDescription> describe(boolean withPartitions);
 
     /** Much cheaper than {@link #describe}, because each leader sends only its sum. */

@@ -2,6 +2,7 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.core.push.PushCost;
 import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.ports.LocalPushes.KeptPrefix;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PushStatus;
@@ -12,7 +13,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 
-/** The requests about pushed partitions that their leader serves. */
+/** The requests that the leader of a writable partition serves, for a push or about the source's tail. */
 public interface PushCalls {
     /**
      * The target's side of a partition that is to be pushed.
@@ -34,6 +35,34 @@ public interface PushCalls {
             return new SalvageStep(next.nextOffset, records + next.records, Math.min(commonOffset, next.commonOffset));
         }
     }
+
+    /**
+     * The offsets [fromOffset, toOffset) of a stopped partition's source.
+     *
+     * @param commonOffset below it, this cluster lacks only the transactions that the stop has aborted
+     */
+    record TailRange(
+            long stopId,
+            Uuid sourceTopicId,
+            long commonOffset,
+            List<Receipt.AbortedTransaction> aborted,
+            long fromOffset,
+            long toOffset) {
+        private static final int MARKS_PER_STOP = 1 << 20;
+
+        /** The ledger entries of earlier stops have lower marks. */
+        public static long firstMark(long stopId) {
+            return stopId * MARKS_PER_STOP;
+        }
+
+        /** @param hash of a file's first batch, because the source can use an offset twice */
+        public long mark(int hash) {
+            return firstMark(stopId) + Math.floorMod(hash, MARKS_PER_STOP);
+        }
+    }
+
+    /** Saves the first committed records of the range that this cluster lacks, with a ledger entry. Requires format version 9. */
+    CompletionStage<SalvageStep> salvageTail(MirrorPartition partition, TailRange range);
 
     /** Compares the ends of both logs, and changes nothing. */
     CompletionStage<Survey> survey(MirrorPartition partition, Target target);

@@ -16,7 +16,9 @@ public interface FailoverStore {
     enum Table {
         CUT(0),
         COVERED(1),
-        OFFSET_GAPS(2);
+        OFFSET_GAPS(2),
+        /** A write requires format version 9. */
+        TAILS(3);
 
         private final int code;
 

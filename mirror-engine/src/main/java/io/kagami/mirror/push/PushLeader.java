@@ -152,6 +152,11 @@ public final class PushLeader implements PushCalls {
     }
 
     @Override
+    public CompletionStage<PushCalls.SalvageStep> salvageTail(MirrorPartition partition, PushCalls.TailRange range) {
+        return new RemoteSalvage(context, partition).tail(range);
+    }
+
+    @Override
     public CompletionStage<List<PushStatus>> statuses(List<String> topics, boolean compare) {
         reconcile();
         List<PartitionPush> parts = topics.stream()

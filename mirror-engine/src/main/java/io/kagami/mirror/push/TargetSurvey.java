@@ -2,7 +2,6 @@ package io.kagami.mirror.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.kagami.log.core.BatchHeader;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
@@ -18,10 +17,8 @@ import io.kagami.mirror.push.RecordComparison.Result;
 import io.kagami.mirror.push.RecordComparison.Rules;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.records.BatchView;
-import io.kagami.protocol.records.PlainBatches;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -121,6 +118,11 @@ final class TargetSurvey {
                         compacted ? sharedOffset : 0,
                         history.known(),
                         log.endOffset()));
+    }
+
+    /** By these rules, this cluster lacks each record of the other log that it does not have at the same offset. */
+    static Rules unrelatedRules(long endOffset) {
+        return new Rules(Rules.NO_PRODUCER, 0, false, 0, History.NONE.known(), endOffset);
     }
 
     CompletableFuture<Survey> survey() {
@@ -229,7 +231,7 @@ final class TargetSurvey {
                             from < historyEnd ? historyEnd : log.endOffset(),
                             LogComparer.FETCH_BYTES,
                             batches -> {
-                                batches.forEach(batch -> records.addAndGet(BatchHeader.recordCount(batch.bytes(), 0)));
+                                records.set(RemoteSalvage.records(batches));
                                 return batches.isEmpty()
                                         ? completedFuture(null)
                                         : keep(
@@ -249,21 +251,13 @@ final class TargetSurvey {
 
     /** On a reader thread. */
     private CompletionStage<?> keep(List<BatchView> batches, String what) {
-        ByteBuffer bytes = ByteBuffer.allocate(
-                batches.stream().mapToInt(BatchView::sizeInBytes).sum());
-        batches.forEach(batch -> bytes.put(PlainBatches.committed(batch)));
-        long first = batches.get(0).baseOffset();
-        long last = batches.get(batches.size() - 1).lastOffset();
-        return context.mirror().local().keep(id, first, last + 1, bytes.flip()).thenCompose(file -> context.mirror()
-                .ledger()
-                .add(id.ledgerEntry(
-                        context.flow().loop().nowMs(),
+        long mark = target.topicId().getLeastSignificantBits()
+                ^ batches.get(batches.size() - 1).lastOffset();
+        return new RemoteSalvage(context, id)
+                .keep(
+                        batches,
                         LedgerEntry.Kind.TARGET_SALVAGED,
-                        first,
-                        last,
-                        target.topicId().getLeastSignificantBits() ^ last,
-                        file.bytes(),
-                        "saved the target's " + what + ", before its topic is recreated",
-                        file)));
+                        mark,
+                        "saved the target's " + what + ", before its topic is recreated");
     }
 }

@@ -118,9 +118,13 @@ public enum Remedy {
     SCRUB_AGAIN("When the node responds, run `kagami storage scrub< --nodes {node}>`"),
     UPGRADE_NODE("Upgrade the node"),
     READ_LEDGER("Run `kagami ledger< --mirror {mirror}>`"),
-    MOVE_PRODUCERS("Move the remaining producers to the destination, and copy their records from the source"),
+    MOVE_PRODUCERS(
+            "Move the remaining producers to the destination, and save their records with `kagami mirrors salvage NAME --topics all`"),
+    SALVAGE_TAIL(
+            "Unless this is a drill, stop the source's producers and save the records with `kagami mirrors salvage NAME --topics all`, which changes no topic"),
+    REPEAT_SALVAGE("Repeat the command when that is resolved; it continues where it has stopped"),
     RESTORE_OR_EXCLUDE(
-            "If the topics were migrated, move their remaining producers and add them to topics.exclude",
+            "After an outage or a migration, move the source's producers and save their records with `kagami mirrors salvage NAME --topics TOPICS`; topics.exclude ends this report",
             new Destructive(
                     "After a drill, run `kagami mirrors restore NAME --topics TOPICS`",
                     "truncates what was written since the failover")),

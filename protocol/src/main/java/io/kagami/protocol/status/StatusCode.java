@@ -212,6 +212,23 @@ public enum StatusCode {
     SOURCE_WRITTEN(
             "the source has received {records} records since the drain, which are not mirrored: {topics}",
             Remedy.MOVE_PRODUCERS),
+    SOURCE_TAIL(
+            "the source has {records} records of stopped topics that the destination lacks: {topics}",
+            Remedy.SALVAGE_TAIL),
+    TAIL_SAVED("saved {records} records that only the source had"),
+    TAIL_CONTINUES("more records remain to be saved; repeat the command"),
+    TAIL_NOT_SAVED("the source's records cannot be saved now: {reason}", Remedy.REPEAT_SALVAGE),
+    TAIL_TRANSACTION_OPEN(
+            "a transaction is open on the source, so the records from its start on are not saved yet",
+            Remedy.REPEAT_SALVAGE),
+    TAIL_NEEDS_PARTITIONS(
+            "the source has {partitions} partitions, and the destination has fewer; add them with `kagami topics alter ...`",
+            Remedy.REPEAT_SALVAGE),
+    TAIL_NOT_STOPPED("the topic is not stopped; only a failover or a drain leaves records to salvage"),
+    TAIL_COPIED_BACK("the topic was pushed or mirrored back, so the source's newer records are no tail of this stop"),
+    TAIL_RECOMPUTED(
+            "after a consistent failover, applications compute their output again; append these records only if they are input"),
+    TAIL_COMPACTED("the topic is compacted, so an appended record replaces any newer value of its key"),
     LEDGER_UNREADABLE("the loss ledger cannot be read, so its entries may be missing here: {reason}"),
     OVERRIDE_REFUSED("topic {topic}: override {config}={value} was not synced: {reason}"),
     TOPICS_EXCLUDED(
@@ -357,6 +374,7 @@ public enum StatusCode {
     TOPIC_NOT_STARTED("mirroring could not be started: {reason}"),
     TOPICS_STOPPED("stopped, so newer records on the source are not mirrored", Remedy.RESTORE_OR_EXCLUDE),
     STOPPED_SOURCE_GROWS("stopped, but the source has received further records", Remedy.RESTORE_OR_EXCLUDE),
+    STOPPED_LOSS_ON_SOURCE("stopped, and the source still has the records that the failover lost", Remedy.SALVAGE_TAIL),
     STOPPED_NOT_COMPARED(
             "stopped, and it is unknown whether the source has received further records", Remedy.RESTORE_OR_EXCLUDE),
     OWN_COPIES("skipped, because the source only mirrors these topics and the destination already has them"),

@@ -111,6 +111,8 @@ public final class CommandTable {
                 watched(onMirror(ALTER), "mirror.handover", withAccess(MirrorTopicsRequest.class, to.pushes::handOver));
             case FORWARD_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.forward", on(MirrorTopicsRequest.class, to.mirrors::forward));
+            case SALVAGE_MIRROR_TOPICS ->
+                watched(onMirror(ALTER), "mirror.salvage", on(MirrorTopicsRequest.class, to.mirrors::salvage));
             case PAUSE_MIRROR_TOPICS ->
                 watched(onMirror(ALTER), "mirror.pause", on(MirrorTopicsRequest.class, to.mirrors::pause));
             case RESUME_MIRROR_TOPICS ->

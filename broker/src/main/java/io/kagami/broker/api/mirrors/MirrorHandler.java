@@ -132,6 +132,17 @@ public final class MirrorHandler {
         return sorted(coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.forward(topics)));
     }
 
+    CompletionStage<MirrorResponse> salvage(MirrorTopicsRequest request) {
+        Set<Permit> permits = validate(PrivateApi.SALVAGE_MIRROR_TOPICS, request);
+        if (!cluster.image().brokers().hasFormat9()) {
+            throw new Refused(
+                    Errors.UNSUPPORTED_VERSION.code(),
+                    "A salvage needs the same release on every node. Finish the upgrade first.");
+        }
+        TopicRequest topics = new TopicRequest(request.topics(), request.exclude(), permits);
+        return sorted(coordinators.atCoordinator(request.mirror(), coordinator -> coordinator.salvage(topics)));
+    }
+
     CompletionStage<MirrorResponse> recover(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(
                 PrivateApi.RECOVER_MIRROR_TOPICS,

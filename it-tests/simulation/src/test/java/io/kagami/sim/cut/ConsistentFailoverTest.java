@@ -187,6 +187,26 @@ class ConsistentFailoverTest {
         world.source.configs.get(Pipelines.INPUT).clear();
     }
 
+    @Test
+    void theSourcesTailHasTheDroppedTransactionButNotTheKeptOne() {
+        simulate(1, PipelineMix.steady(2, -1), () -> {
+            startWithCut();
+            tangle(2);
+            failOver();
+            new Target(world.source).allowAll(); // Only a target serves read_committed fetches.
+            world.run(16_000);
+            assertThat(TargetWorld.codes(world.operator.describe().health().notes()))
+                    .contains(StatusCode.SOURCE_TAIL);
+
+            assertThat(TargetWorld.codes(Operator.ok(world.operator.salvage(SHARED.topic()))))
+                    .contains(StatusCode.TAIL_RECOMPUTED);
+            assertThat(world.ledger())
+                    .filteredOn(entry -> entry.kind() == LedgerEntry.Kind.TAIL_SALVAGED)
+                    .extracting(LedgerEntry::firstOffset, LedgerEntry::lastOffset)
+                    .containsExactly(tuple(1L, 1L));
+        });
+    }
+
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
     void theCommandKeepsWholeTransactionsOfEitherVersion(int version) {

@@ -66,6 +66,12 @@ class DrainWatchTest {
             assertWritten(world, records);
 
             world.world.node(1).machine().setClock(Duration.ofHours(24).toMillis());
+            world.run(ROUND_MS);
+            assertThat(gauge(world.world.node(1))).isZero();
+            assertThat(world.operator.describe().health().notes())
+                    .containsExactly(StatusCode.SOURCE_TAIL.of(records, "t0 (" + records + ")"));
+
+            ok(world.operator.alter("topics.exclude", "t0"));
             assertWritten(world, 0);
         });
     }

@@ -170,6 +170,10 @@ public final class Operator {
         return command(PrivateApi.PUSH_MIRROR_TOPICS, request(topics, permits));
     }
 
+    public MirrorResponse salvage(String topics) {
+        return command(PrivateApi.SALVAGE_MIRROR_TOPICS, request(topics));
+    }
+
     public MirrorResponse forward(String topics, Permit... permits) {
         return command(PrivateApi.FORWARD_MIRROR_TOPICS, request(topics, permits));
     }

@@ -8,14 +8,12 @@ import io.kagami.mirror.coordinator.start.Discovery;
 import io.kagami.mirror.coordinator.stop.Defects;
 import io.kagami.mirror.coordinator.stop.PendingStop;
 import io.kagami.mirror.coordinator.stop.Receipts;
-import io.kagami.mirror.coordinator.stop.SourceGrowth;
-import io.kagami.mirror.coordinator.stop.StoppedTopics;
 import io.kagami.mirror.coordinator.stop.Upstream;
+import io.kagami.mirror.coordinator.tail.TailWatch;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.lag.FailoverLag;
-import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -41,7 +39,6 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
@@ -65,6 +62,7 @@ public final class ReadinessCheck {
     private final Syncs syncs;
     private final Discovery discovery;
     private final Receipts receipts;
+    private final TailWatch tails;
     private final CompletableFuture<CheckClusterMirrorResponse> response;
     private final TopicSelector selected;
     private final TopicRequest request;
@@ -75,7 +73,7 @@ public final class ReadinessCheck {
     private Set<String> sourceTopics = Set.of();
     private Notice sourceProblem = StatusCode.SOURCE_TIMED_OUT.of(SOURCE_TIMEOUT_MS / 1000);
     private Upstream upstream = Upstream.NONE;
-    private Map<String, SourceGrowth.Growth> growths = Map.of();
+    private Set<String> compared = Set.of();
     private boolean sourceRead;
     private Defects defects = Defects.NONE;
 
@@ -87,12 +85,14 @@ public final class ReadinessCheck {
             Syncs syncs,
             Discovery discovery,
             Receipts receipts,
+            TailWatch tails,
             TopicRequest request,
             long maxLagMs,
             CompletableFuture<CheckClusterMirrorResponse> response) {
         this.leaders = leaders;
         this.discovery = discovery;
         this.receipts = receipts;
+        this.tails = tails;
         this.response = response;
         this.selected = TopicSelection.selector(request.topics(), request.exclude());
         this.mirror = mirror;
@@ -146,20 +146,20 @@ public final class ReadinessCheck {
         Upstream.read(mirror, source, described -> {
             upstream = described;
             sourceProblem = null;
-            List<Consumer<Runnable>> steps = List.of(this::readGrowth, this::awaitFirstOffsets, this::countLosses);
+            List<Consumer<Runnable>> steps = List.of(this::compareStopped, this::awaitFirstOffsets, this::countLosses);
             Windows.run(steps, steps.size(), Consumer::accept, this::readDestination);
         });
     }
 
-    private void readGrowth(Runnable then) {
-        Map<LocalTopic, Receipt> stops = new LinkedHashMap<>();
-        stopped().stream()
-                .filter(topic -> !mirror.hasPushed(topic.name()))
-                .forEach(topic -> stops.computeIfAbsent(topic, receipts::of));
-        SourceGrowth.read(source, stops, found -> {
-            growths = found;
-            then.run();
-        });
+    /** After a failure, the findings name the topics as not compared. */
+    private void compareStopped(Runnable then) {
+        mirror.whenDone(
+                tails.compare(stopped()),
+                names -> {
+                    compared = names;
+                    then.run();
+                },
+                failure -> then.run());
     }
 
     /** The first round after a start or a change of coordinator is due within seconds, so it is brought forward. */
@@ -259,7 +259,7 @@ public final class ReadinessCheck {
                             .of(mirror.name())
                             .with(Notice.SUBJECTS, Texts.named(selection.pushed(), PushedTopic::name)));
         }
-        findings.addAll(StoppedTopics.findings(stopped(), receipts, growths));
+        findings.addAll(tails.findings(stopped(), compared));
         statuses.notes().forEach(note -> add(Severity.WARNING, FindingKind.SOURCE, note));
         long lagMs = checkPartitions(statuses);
         Upstream.Verdict chain = upstream.judge(Set.copyOf(names()), Math.max(0, maxLagMs - Math.max(0, lagMs)));

@@ -57,6 +57,8 @@ public record LedgerEntry(
         DAMAGED,
         /** The source deleted records that a group had not read. The mark is the end offset, or its complement if the salvage failed. */
         UNREAD_DELETED,
+        /** Records that only the source of a stopped topic has. The mark identifies the stop and the first batch. */
+        TAIL_SALVAGED,
         /** Records that only the target of a push had, saved before its topic was recreated. */
         TARGET_SALVAGED
     }

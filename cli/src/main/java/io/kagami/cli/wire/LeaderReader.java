@@ -1,9 +1,8 @@
-package io.kagami.cli.export;
+package io.kagami.cli.wire;
 
-import io.kagami.cli.wire.Refused;
-import io.kagami.cli.wire.Wire;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.ClusterMetadata.PartitionInfo;
+import io.kagami.protocol.client.admin.LogCalls;
 import io.kagami.protocol.client.admin.OffsetCalls;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.client.admin.Result;
@@ -19,15 +18,17 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.errors.RetriableException;
+import org.apache.kafka.common.message.DescribeProducersResponseData.ProducerState;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Sends {@code read_committed} requests for one partition, and follows its leader. Blocks; for one thread. */
-final class LeaderReader {
+/** Reads one partition, and follows its leader. Blocks; for one thread. */
+public final class LeaderReader {
     private static final int FETCH_BYTES = 4 << 20;
     private static final int BACKOFF_MS = 250;
     private static final int SILENT_RETRIES = 3;
@@ -38,7 +39,7 @@ final class LeaderReader {
     private final Consumer<String> onWait;
     private PartitionInfo partition;
 
-    LeaderReader(Wire wire, ClusterMetadata.Topic topic, PartitionInfo partition, Consumer<String> onWait) {
+    public LeaderReader(Wire wire, ClusterMetadata.Topic topic, PartitionInfo partition, Consumer<String> onWait) {
         this.onWait = onWait;
         this.wire = wire;
         this.topic = topic;
@@ -54,12 +55,34 @@ final class LeaderReader {
         }
     }
 
-    long startOffset() {
+    public long startOffset() {
         return listOffset(OffsetQuery.LOG_START);
     }
 
-    long lastStableOffset() {
+    public long lastStableOffset() {
         return listOffset(OffsetQuery.LAST_STABLE);
+    }
+
+    public long highWatermark() {
+        return listOffset(OffsetQuery.HIGH_WATERMARK);
+    }
+
+    /** Returns -1 if the leader does not remember the producer, or is too old to tell. */
+    public int lastSequence(long producerId) {
+        TopicPartition key = new TopicPartition(topic.name(), partition.partition());
+        return retry(() -> {
+            if (wire.version(partition.leader(), ApiKeys.DESCRIBE_PRODUCERS.id).isEmpty()) {
+                return -1;
+            }
+            Result<List<ProducerState>> result = wire.call(partition.leader(), LogCalls.producers(List.of(key)))
+                    .get(key);
+            check(result.errorCode());
+            return result.value().stream()
+                    .filter(producer -> producer.producerId() == producerId)
+                    .mapToInt(ProducerState::lastSequence)
+                    .findAny()
+                    .orElse(-1);
+        });
     }
 
     private long listOffset(OffsetQuery query) {
@@ -78,7 +101,7 @@ final class LeaderReader {
      *
      * @param lastEpoch the leader epoch of the previous batch, or -1
      */
-    Optional<PartitionData> fetch(long offset, int lastEpoch) {
+    public Optional<PartitionData> fetch(long offset, int lastEpoch, IsolationLevel isolation) {
         return retry(() -> {
             FetchPartition wanted = new FetchPartition()
                     .setPartition(partition.partition())
@@ -87,7 +110,7 @@ final class LeaderReader {
                     .setLastFetchedEpoch(lastEpoch)
                     .setPartitionMaxBytes(FETCH_BYTES);
             FetchRequestData request = new FetchRequestData()
-                    .setIsolationLevel(IsolationLevel.READ_COMMITTED.id())
+                    .setIsolationLevel(isolation.id())
                     .setMaxWaitMs(BACKOFF_MS)
                     .setMinBytes(1)
                     .setMaxBytes(FETCH_BYTES)
@@ -163,7 +186,7 @@ final class LeaderReader {
                 wire.metadata(List.of(topic.name())).topics().get(topic.name());
         check(current == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION.code() : current.errorCode());
         if (!current.topicId().equals(topic.topicId())) {
-            throw new Permanent("The topic was deleted and created again. Repeat the export.");
+            throw new Permanent("The topic was deleted and created again. Repeat the command.");
         }
         partition = current.partitions().stream()
                 .filter(each -> each.partition() == partition.partition())

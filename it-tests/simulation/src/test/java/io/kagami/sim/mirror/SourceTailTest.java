@@ -1,0 +1,328 @@
+package io.kagami.sim.mirror;
+
+import static io.kagami.sim.mirror.Operator.ok;
+import static io.kagami.sim.mirror.TargetWorld.codes;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.cut.StopKiller;
+import io.kagami.sim.disk.SimFileSystem;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.Target;
+import io.kagami.sim.world.Node;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.RecordBatch;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.resource.ResourceType;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** The source returns after a failover, with records that the destination lacks. */
+class SourceTailTest {
+    private static final long ROUND_MS = 32_000;
+
+    private MirrorWorld world;
+    private Target target;
+
+    private void simulate(int nodes, Runnable scenario) {
+        MirrorWorld.simulate(1, nodes, Map.of(), simulated -> {
+            world = simulated;
+            target = new Target(world.source);
+            world.source.holes = 0;
+            world.source.create("t0", 2);
+            write(0, 5);
+            write(1, 5);
+            scenario.run();
+        });
+    }
+
+    private SourceLog log(int partition) {
+        return world.source.log("t0", partition);
+    }
+
+    private void write(int partition, int records) {
+        for (int i = 0; i < records; i++) {
+            log(partition).put(new SimpleRecord(world.source.env.wallMs(), new byte[] {(byte) i}));
+        }
+    }
+
+    private void mirror() {
+        world.startMirror();
+        world.awaitEqual();
+    }
+
+    private void failOver(Permit... permits) {
+        world.source.stopAll();
+        ok(world.operator.stop("all", permits));
+        world.applications.produce("t0", 0);
+        world.source.startAll();
+    }
+
+    private static double gauge(Node node) {
+        return node.running() ? node.mirrorGauge("source.tail.records") : 0;
+    }
+
+    private void assertTail(long records) {
+        world.run(ROUND_MS);
+        assertThat(world.operator.describe().health().notes())
+                .isEqualTo(
+                        records == 0 ? List.of() : List.of(StatusCode.SOURCE_TAIL.of(records, "t0 (" + records + ")")));
+        assertThat(world.world.nodes().stream()
+                        .mapToDouble(SourceTailTest::gauge)
+                        .sum())
+                .isEqualTo((double) records);
+    }
+
+    private List<StatusCode> checked() {
+        return codes(world.operator.check("all").findings().stream()
+                .map(MirrorFinding::notice)
+                .filter(Objects::nonNull)
+                .toList());
+    }
+
+    private Map<?, ?> salvageByCli() {
+        Operator.CliResult result = world.operator.cli("mirrors", "salvage", "m", "--topics", "all", "--json");
+        assertThat(result.exitCode()).as(result.err()).isZero();
+        return result.json();
+    }
+
+    /** The offsets in the ledger's files, in the ledger's order. */
+    private List<Long> saved(int partition) {
+        List<Long> offsets = new ArrayList<>();
+        for (LedgerEntry entry : world.operator.ledger()) {
+            if (entry.kind() == LedgerEntry.Kind.TAIL_SALVAGED && entry.partition() == partition) {
+                try (SimFileSystem files =
+                        world.world.node(entry.salvaged().broker()).machine().files()) {
+                    MemoryRecords file = MemoryRecords.readableRecords(ByteBuffer.wrap(
+                            Files.readAllBytes(files.getPath(entry.salvaged().path()))));
+                    assertThat(file.batches()).noneMatch(RecordBatch::isTransactional);
+                    file.records().forEach(record -> offsets.add(record.offset()));
+                } catch (IOException e) {
+                    throw new UncheckedIOException(e);
+                }
+            }
+        }
+        return offsets;
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"LATEST_OFFSETS", "OFFSET_GAP"})
+    void aTailIsCountedUntilItIsSavedWithReadRights(Permit permit) {
+        simulate(1, () -> {
+            for (AclOperation operation :
+                    List.of(AclOperation.WRITE, AclOperation.DELETE, AclOperation.CREATE, AclOperation.ALTER)) {
+                target.deny(ResourceType.TOPIC, operation);
+                target.deny(ResourceType.CLUSTER, operation);
+            }
+            mirror();
+            assertThat(codes(world.operator.salvage("t0"))).containsExactly(StatusCode.TAIL_NOT_STOPPED);
+            world.run(ROUND_MS); // The estimate of a gap needs the source's rate.
+            failOver(permit);
+            assertTail(0);
+
+            write(0, 3);
+            assertTail(3);
+            assertThat(checked()).contains(StatusCode.STOPPED_SOURCE_GROWS);
+            ok(world.operator.salvage("t0"));
+            assertThat(gauge(world.world.node(1))).isZero();
+            assertThat(checked()).doesNotContain(StatusCode.STOPPED_SOURCE_GROWS);
+
+            write(0, 2);
+            assertTail(2);
+            assertThat(salvageByCli().get("records")).hasToString("2");
+            assertThat((List<?>) salvageByCli().get("files")).hasSize(2);
+            assertThat(saved(0)).containsExactly(5L, 6L, 7L, 8L, 9L);
+        });
+    }
+
+    @Test
+    void aNewCoordinatorKnowsTheCountAndWhatIsSavedWithoutTheSource() {
+        simulate(3, () -> {
+            mirror();
+            failOver();
+            write(0, 2);
+            ok(world.operator.salvage("t0"));
+            write(0, 1);
+            assertTail(1);
+
+            world.source.stopAll();
+            world.kill(
+                    world.world.nodes().stream()
+                            .filter(node -> gauge(node) > 0)
+                            .findAny()
+                            .orElseThrow(),
+                    true);
+            world.run(10_000);
+            world.restartAll();
+            assertTail(1);
+            assertThat(world.operator.salvage("t0").errorCode()).isNotZero();
+
+            world.source.startAll();
+            ok(world.operator.salvage("t0"));
+            assertThat(saved(0)).containsExactly(5L, 6L, 7L);
+        });
+    }
+
+    @Test
+    void onlyCommittedTransactionsAreSavedAndThoseThatSpanTheStopAreWhole() {
+        simulate(1, () -> {
+            log(0).appendTransactional(1); // 5
+            log(0).appendTransactional(2);
+            write(0, 1);
+            mirror();
+            failOver();
+            world.applications.retry(() -> world.applications.records.deleteBefore(new TopicPartition("t0", 0), 8));
+            log(0).appendTransactional(1); // 8
+            log(0).appendTransactional(3); // 9
+            log(0).appendTransactional(1); // 10
+            log(0).appendTransactional(2);
+            log(0).endTransaction(1, true);
+            log(0).endTransaction(2, false);
+            write(1, 1);
+
+            MirrorResponse partial = world.operator.salvage("t0");
+            assertThat(Operator.errorOf(partial)).isNotZero();
+            assertThat(codes(partial)).contains(StatusCode.TAIL_TRANSACTION_OPEN);
+            assertThat(saved(0)).containsExactly(5L, 8L);
+            assertThat(saved(1)).containsExactly(5L);
+            assertTail(5);
+
+            log(0).endTransaction(3, true);
+            ok(world.operator.salvage("t0"));
+            assertThat(saved(0)).containsExactly(5L, 8L, 9L, 10L);
+            assertTail(0);
+        });
+    }
+
+    @Test
+    void offsetsThatTheSourceHasLostAndUsedAgainAreSaved() {
+        simulate(1, () -> {
+            mirror();
+            failOver();
+            for (int round = 0; round < 2; round++) {
+                log(0).crash(2);
+                log(0).lead(log(0).leader, 1);
+                write(0, 2);
+                assertTail(2);
+                ok(world.operator.salvage("t0"));
+            }
+            assertThat(saved(0)).containsExactly(3L, 4L, 3L, 4L);
+        });
+    }
+
+    @Test
+    void onlyWhatTheSourceStillHasIsCountedAlsoInARecreatedTopic() {
+        simulate(1, () -> {
+            mirror();
+            failOver();
+            write(0, 4);
+            log(0).trim(8);
+            assertTail(1);
+            world.source.topics.remove("t0");
+            assertTail(0);
+            world.source.create("t0", 3);
+            assertTail(0);
+
+            write(0, 2);
+            write(2, 1);
+            assertTail(3);
+            assertThat(codes(world.operator.salvage("t0"))).contains(StatusCode.TAIL_NEEDS_PARTITIONS);
+            assertThat(world.operator
+                            .cli("topics", "alter", "--topic", "t0", "--partitions", "3")
+                            .exitCode())
+                    .isZero();
+            ok(world.operator.salvage("t0"));
+            assertThat(saved(0)).containsExactly(0L, 1L);
+            assertThat(saved(2)).containsExactly(0L);
+        });
+    }
+
+    @Test
+    void pushedRecordsAreNoTail() {
+        simulate(1, () -> {
+            mirror();
+            failOver();
+            write(0, 1);
+            assertTail(1);
+            ok(world.operator.push("t0", Permit.RECREATE));
+            world.await("the push", () -> log(0).end == world.log("t0", 0).end());
+            ok(world.operator.push("t0", Permit.OFF));
+
+            assertTail(0);
+            assertThat(codes(world.operator.salvage("t0"))).containsExactly(StatusCode.TAIL_COPIED_BACK);
+        });
+    }
+
+    @Test
+    void aKnownLossIsReportedAndItsFilesAreNotOfferedAfterARestore() {
+        simulate(1, () -> {
+            mirror();
+            ok(world.operator.pause("t0"));
+            world.awaitPhase("t0", Phase.PAUSED);
+            write(0, 2);
+            ok(world.operator.stop("t0"));
+            assertThat(checked()).contains(StatusCode.STOPPED_LOSS_ON_SOURCE);
+            assertThat((List<?>) salvageByCli().get("files")).hasSize(1);
+
+            ok(world.operator.restore("t0"));
+            world.awaitEqual();
+            failOver();
+            assertTail(0);
+            assertThat((List<?>) salvageByCli().get("files")).isEmpty();
+        });
+    }
+
+    @Test
+    void aStepWhoseProgressIsLostAddsNoOverlappingFile() {
+        simulate(1, () -> {
+            mirror();
+            failOver();
+            write(0, 2);
+            StopKiller killer = new StopKiller(world.world, Node::kill);
+            killer.aim("salvage:after-ledger", StopKiller.Victim.LEADER, 0);
+            world.operator.async(() -> world.operator.salvage("t0"));
+            world.await("the kill", () -> !killer.isAimed());
+            write(0, 1);
+            world.restartAll();
+            world.run(5_000);
+
+            ok(world.operator.salvage("t0"));
+            assertThat(saved(0)).containsExactly(5L, 6L, 7L);
+        });
+    }
+
+    @Test
+    void aSlowSalvageContinuesThroughACrashWithoutOverlap() {
+        simulate(3, () -> {
+            mirror();
+            failOver();
+            for (int i = 0; i < 12; i++) {
+                log(0).appendBatch(1, 200_000);
+            }
+            world.source.links().forEach(link -> link.delay(400, 0));
+            assertThat(codes(ok(world.operator.salvage("t0")))).contains(StatusCode.TAIL_CONTINUES);
+            world.failOver("t0", 0);
+            world.restartAll();
+
+            salvageByCli();
+            assertThat(saved(0)).isEqualTo(LongStream.range(5, 17).boxed().toList());
+        });
+    }
+}

@@ -1,0 +1,218 @@
+package io.kagami.mirror.coordinator.tail;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.mirror.Failpoint;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.operation.TopicResults;
+import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.coordinator.tail.Tails.Reading;
+import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.peer.MirrorPeers;
+import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.peer.PushCalls.TailRange;
+import io.kagami.mirror.ports.Leadership;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.EndOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.client.admin.OffsetQuery;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Saves the tails of stopped topics in salvage files on their partitions' leaders. A request works for a bounded time, and the next one continues
+ * from the stored offsets. Used on the mirror's loop only.
+ */
+public final class TailSalvage {
+    private static final long WORK_MS = 5_000;
+    private static final long RETRY_MS = 10_000;
+    private static final long STEP_TIMEOUT_MS = 60_000;
+    private static final int PARTITIONS_AT_ONCE = 16;
+
+    /** @param problem why the partition's tail cannot be saved any further now, or null */
+    private record Progress(Tail tail, long records, boolean continues, Notice problem) {
+        Progress end(Notice cause) {
+            return new Progress(tail, records, false, cause);
+        }
+    }
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final MirrorPeers peers;
+    private final Tails tails;
+    private final Flow flow;
+    private final Flow.Gate requests;
+
+    public TailSalvage(MirrorContext mirror, SourceCluster source, MirrorPeers peers, Tails tails) {
+        this.mirror = mirror;
+        this.source = source;
+        this.peers = peers;
+        this.tails = tails;
+        this.flow = new Flow(mirror.executor());
+        this.requests = new Flow.Gate(flow, 1);
+    }
+
+    /** A topic without a tail of its own is refused if it is named, and skipped if a pattern matches it. */
+    public CompletableFuture<List<TopicResult>> run(TopicRequest request) {
+        return requests.run(() -> flow.on(mirror.leadership().catchUp()).thenCompose(current -> {
+            TopicSelection selection = TopicSelection.of(mirror, request.topics(), request.exclude());
+            List<LocalTopic> stopped = selection.topics().stream()
+                    .filter(topic -> topic.role().isStopped())
+                    .toList();
+            return measure(stopped).thenCompose(this::saveAll).thenApply(saved -> {
+                List<TopicResult> results = new ArrayList<>(selection.refused());
+                for (LocalTopic topic : selection.topics()) {
+                    if (saved.containsKey(topic.name())) {
+                        results.add(result(topic, saved.get(topic.name())));
+                    } else if (request.topics().contains(topic.name())) {
+                        StatusCode cause =
+                                topic.role().isStopped() ? StatusCode.TAIL_COPIED_BACK : StatusCode.TAIL_NOT_STOPPED;
+                        results.add(TopicResults.invalidState(topic.name(), cause.of()));
+                    }
+                }
+                return results;
+            });
+        }));
+    }
+
+    private CompletableFuture<Map<String, List<Reading>>> measure(List<LocalTopic> topics) {
+        return flow.retry(RETRY_MS, () -> tails.measure(topics)).exceptionally(failure -> {
+            throw new Refused(Errors.NETWORK_EXCEPTION.code(), notSaved(failure).text());
+        });
+    }
+
+    private CompletableFuture<Map<String, List<Progress>>> saveAll(Map<String, List<Reading>> readings) {
+        List<Reading> all = readings.values().stream().flatMap(List::stream).toList();
+        List<SourceKey> keys = all.stream()
+                .filter(reading -> reading.unknown() == null)
+                .map(Reading::key)
+                .toList();
+        return Stages.<Map<SourceKey, EndOffsets.End>>of(done ->
+                        EndOffsets.readCommitted(source, keys, OffsetQuery.LAST_STABLE.timestamp(), done::complete))
+                .thenCompose(stable -> {
+                    long deadlineMs = mirror.executor().elapsedMs() + WORK_MS;
+                    return flow.each(
+                            all, PARTITIONS_AT_ONCE, reading -> save(reading, stable.get(reading.key()), deadlineMs));
+                })
+                .thenApply(progress -> {
+                    Map<String, List<Progress>> byTopic = new TreeMap<>();
+                    readings.keySet().forEach(name -> byTopic.put(name, new ArrayList<>()));
+                    for (int i = 0; i < all.size(); i++) {
+                        byTopic.get(all.get(i).key().topic()).add(progress.get(i));
+                    }
+                    return byTopic;
+                });
+    }
+
+    private CompletableFuture<Progress> save(Reading reading, EndOffsets.End stable, long deadlineMs) {
+        Tail tail = reading.tail();
+        Progress none = new Progress(tail, 0, false, null);
+        String unknown = reading.unknown() != null ? reading.unknown() : stable.error();
+        if (unknown != null) {
+            return completedFuture(none.end(StatusCode.TAIL_NOT_SAVED.of(unknown)));
+        }
+        if (tail.unsaved() > 0 && reading.key().partition() >= reading.topic().partitions()) {
+            return completedFuture(none.end(StatusCode.TAIL_NEEDS_PARTITIONS.of(
+                    source.partitions(reading.key().topic()))));
+        }
+        long to = Math.min(stable.offset(), tail.endOffset());
+        return flow.iterate(
+                        new Progress(tail, 0, tail.savedOffset() < to, null),
+                        sum -> !sum.continues() || mirror.executor().elapsedMs() >= deadlineMs,
+                        sum -> step(reading, sum, to).exceptionally(failure -> sum.end(notSaved(failure))))
+                .thenApply(sum ->
+                        sum.continues() || sum.problem() != null || sum.tail().savedOffset() >= tail.endOffset()
+                                ? sum
+                                : sum.end(StatusCode.TAIL_TRANSACTION_OPEN.of()));
+    }
+
+    private CompletableFuture<Progress> step(Reading reading, Progress sum, long to) {
+        LocalTopic topic = reading.topic();
+        MirrorPartition id = new MirrorPartition(
+                mirror.name(), topic.name(), topic.topicId(), reading.key().partition());
+        Tail tail = sum.tail();
+        return flow.retry(RETRY_MS, () -> leader(id).salvageTail(id, range(reading, tail, to)))
+                .thenCompose(step -> {
+                    Failpoint.reached("salvage:after-ledger");
+                    Tail saved = tail.savedTo(step.nextOffset(), reading.leaderEpoch());
+                    tails.stored().put(id.topicId(), id.partition(), saved);
+                    return tails.stored()
+                            .flush()
+                            .thenApply(stored ->
+                                    new Progress(saved, sum.records() + step.records(), step.nextOffset() < to, null));
+                });
+    }
+
+    private TailRange range(Reading reading, Tail tail, long to) {
+        Receipt receipt = mirror.cluster()
+                .topic(reading.key().topic())
+                .map(tails::receipt)
+                .filter(last -> last.stopId() == tail.stopId())
+                .orElseThrow(() -> new Refused(
+                        Errors.INVALID_REQUEST.code(), "the topic has changed, or its receipt is not loaded yet"));
+        List<Receipt.AbortedTransaction> aborted = tail.savedOffset() < tail.commonOffset()
+                ? receipt.partitions().get(reading.key().partition()).aborted()
+                : List.of();
+        return new TailRange(
+                tail.stopId(), reading.key().topicId(), tail.commonOffset(), aborted, tail.savedOffset(), to);
+    }
+
+    private PushCalls leader(MirrorPartition id) {
+        int node = mirror.leadership().leader(id);
+        if (node == Leadership.NONE) {
+            throw new Refused(Errors.LEADER_NOT_AVAILABLE.code(), "the partition has no leader on the destination");
+        }
+        return peers.on(node, PushCalls.class, mirror.name(), STEP_TIMEOUT_MS);
+    }
+
+    private static Notice notSaved(Throwable failure) {
+        return StatusCode.TAIL_NOT_SAVED.of(Texts.reason(Causes.of(failure)));
+    }
+
+    private TopicResult result(LocalTopic topic, List<Progress> partitions) {
+        Map<String, List<Integer>> failed = IntStream.range(0, partitions.size())
+                .filter(number -> partitions.get(number).problem() != null)
+                .boxed()
+                .collect(Collectors.groupingBy(
+                        number -> partitions.get(number).problem().code(), TreeMap::new, Collectors.toList()));
+        List<Notice> causes = new ArrayList<>();
+        causes.add(StatusCode.TAIL_SAVED
+                .of(partitions.stream().mapToLong(Progress::records).sum())
+                .with("firstMark", TailRange.firstMark(topic.desiredIndex())));
+        failed.values()
+                .forEach(numbers -> causes.add(partitions
+                        .get(numbers.get(0))
+                        .problem()
+                        .with(Notice.SUBJECTS, Texts.named(numbers, number -> topic.name() + "-" + number))));
+        if (partitions.stream().anyMatch(Progress::continues)) {
+            causes.add(StatusCode.TAIL_CONTINUES.of());
+        }
+        if (topic.role().lastStop().isConsistent()) {
+            causes.add(StatusCode.TAIL_RECOMPUTED.of());
+        }
+        if (mirror.compacted(topic.name())) {
+            causes.add(StatusCode.TAIL_COMPACTED.of());
+        }
+        return TopicResult.of(
+                topic.name(),
+                failed.isEmpty() ? Errors.NONE : Errors.OFFSET_NOT_AVAILABLE,
+                causes.toArray(Notice[]::new));
+    }
+}

@@ -1,0 +1,82 @@
+package io.kagami.mirror.push;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.peer.PushCalls.SalvageStep;
+import io.kagami.mirror.peer.PushCalls.TailRange;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.protocol.records.BatchView;
+import io.kagami.protocol.records.PlainBatches;
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** Saves committed batches that only the other cluster has in salvage files. It needs only the right to read there. */
+record RemoteSalvage(PushContext context, MirrorPartition id) {
+    /** Saves what one fetch returns of a stopped partition's tail. On the mirror's loop. */
+    CompletableFuture<SalvageStep> tail(TailRange range) {
+        LogComparer.Pair pair =
+                new LogComparer.Pair(id, range.sourceTopicId(), TargetSurvey.unrelatedRules(range.toOffset()));
+        AtomicReference<SalvageStep> kept = new AtomicReference<>();
+        return context.client()
+                .metadata(id.topic())
+                .thenCompose(leaders -> context.comparer()
+                        .step(pair, range.fromOffset(), range.toOffset(), LogComparer.FETCH_BYTES, lacking -> {
+                            List<BatchView> batches = lacking.stream()
+                                    .filter(batch -> isInTail(batch, range))
+                                    .toList();
+                            return batches.isEmpty()
+                                    ? completedFuture(null)
+                                    : keepTail(batches, range).thenAccept(kept::set);
+                        }))
+                .thenApply(result -> kept.get() != null
+                        ? kept.get()
+                        : new SalvageStep(result.nextOffset(), 0, range.commonOffset()));
+    }
+
+    /** A mirrored record that retention or compaction has removed here is not missing. */
+    private static boolean isInTail(BatchView batch, TailRange range) {
+        return batch.lastOffset() >= range.commonOffset()
+                || range.aborted().stream()
+                        .anyMatch(open ->
+                                open.producerId() == batch.producerId() && open.firstOffset() <= batch.baseOffset());
+    }
+
+    /** If the step is a repeat, the ledger returns the first attempt's entry. Continuing from its end keeps the ledger's files from overlapping. */
+    private CompletionStage<SalvageStep> keepTail(List<BatchView> batches, TailRange range) {
+        return keep(
+                        batches,
+                        LedgerEntry.Kind.TAIL_SALVAGED,
+                        range.mark(batches.get(0).bytes().hashCode()),
+                        "saved committed records that the source has and this cluster lacks")
+                .thenApply(entry -> new SalvageStep(
+                        entry.lastOffset() + 1,
+                        records(batches.stream()
+                                .filter(batch -> batch.lastOffset() <= entry.lastOffset())
+                                .toList()),
+                        range.commonOffset()));
+    }
+
+    static long records(List<BatchView> batches) {
+        return batches.stream()
+                .mapToLong(batch -> BatchHeader.recordCount(batch.bytes(), 0))
+                .sum();
+    }
+
+    /** The batches lose their transactional flag, so that no file depends on a marker in another. On a reader thread. */
+    CompletionStage<LedgerEntry> keep(List<BatchView> batches, LedgerEntry.Kind kind, long mark, String action) {
+        ByteBuffer bytes = ByteBuffer.allocate(
+                batches.stream().mapToInt(BatchView::sizeInBytes).sum());
+        batches.forEach(batch -> bytes.put(PlainBatches.committed(batch)));
+        long first = batches.get(0).baseOffset();
+        long last = batches.get(batches.size() - 1).lastOffset();
+        return context.mirror().local().keep(id, first, last + 1, bytes.flip()).thenCompose(file -> context.mirror()
+                .ledger()
+                .add(id.ledgerEntry(
+                        context.flow().loop().nowMs(), kind, first, last, mark, file.bytes(), action, file)));
+    }
+}
