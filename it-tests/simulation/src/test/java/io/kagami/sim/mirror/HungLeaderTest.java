@@ -15,6 +15,8 @@ class HungLeaderTest extends PartitionScenarios {
             mirror(5);
             Node hung = world.leader("t0", 0);
             RackReads reads = new RackReads(world.world, world.applications.client, hung);
+            // The client must learn the address now, because metadata omits a fenced broker.
+            world.applications.client.topicId("t0");
             hung.data().hang(call -> true);
             produce(1);
             world.await("a new leader", () -> world.topic("t0").partition(0).leader() != hung.id());
