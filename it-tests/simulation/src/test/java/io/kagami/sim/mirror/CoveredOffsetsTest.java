@@ -120,6 +120,7 @@ class CoveredOffsetsTest {
     void atLagZeroTheLastSyncCountsAtOnce() {
         simulate(1, () -> {
             output.appendBatch(1, 10);
+            world.awaitEqual();
             commit("app", 20);
             world.await("the sync", () -> offset("app") == 20);
             world.run(200);
