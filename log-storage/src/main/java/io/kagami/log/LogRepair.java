@@ -152,7 +152,14 @@ final class LogRepair {
         boolean hasHoles = exam.survey().has(Kind.DAMAGED) || exam.survey().has(Kind.PLACEHOLDER);
         if (hasHoles || !exam.digestDiffers() || !copyMayFollow) {
             Refill.Gaps gaps = (donor, chunk) -> isConsistent(exam, chunk.removals()) && acceptsGaps(donor, chunk);
-            patch(exam, refill(reliable).with(gaps), copyMayFollow);
+            if (!patch(exam, refill(reliable).with(gaps), copyMayFollow)
+                    && exam.survey().has(Kind.DAMAGED)) {
+                // Another replica may be waiting for this one, which can respond only once it has placeholders.
+                Donor awaited = (from, to) -> {
+                    throw new Donor.Unavailable(obstacle.orElseThrow());
+                };
+                patch(exam, refill(List.of(awaited)), true);
+            }
         }
     }
 
@@ -227,8 +234,12 @@ final class LogRepair {
         }
     }
 
-    /** @param copyMayFollow whether a donor that is unavailable now may supply a consistent copy later */
-    private void patch(Examination exam, Refill refill, boolean copyMayFollow) throws IOException, Pace.Stopped {
+    /**
+     * Returns false, without a change, if the donors' batches would settle a loss that can still be avoided.
+     *
+     * @param copyMayFollow whether a donor that is unavailable now may supply a consistent copy later
+     */
+    private boolean patch(Examination exam, Refill refill, boolean copyMayFollow) throws IOException, Pace.Stopped {
         try (Staging staging = new Staging(disk, directory)) {
             List<DamagedRange> missing = stage(exam, staging, refill, UnaryOperator.identity());
             if (exam.readFailure().isPresent() && refill.missedAny()) {
@@ -236,7 +247,7 @@ final class LogRepair {
             }
             if (exam.batchesIntact() && staging.digest().equals(exam.survey().digest())) {
                 commit.rebuild(exam, unchanged(exam, mustWait(refill) || copyMayFollow), false);
-                return;
+                return true;
             }
             boolean consistent = refill.removals().stream().allMatch(other -> isConsistent(exam, other));
             List<DamagedRange> lost = new ArrayList<>(refill.incomplete());
@@ -249,7 +260,7 @@ final class LogRepair {
             }
             boolean wait = mustWait(refill) || (copyMayFollow && !lost.isEmpty());
             if (wait && !lost.isEmpty() && !refill.removals().isEmpty()) {
-                return;
+                return false;
             }
             List<DamagedRange> ranges =
                     merge(settle(exam, missing, wait), wait ? List.of() : settle(exam, lost, false));
@@ -268,6 +279,7 @@ final class LogRepair {
                 log.damage().keepBytes(file, exam.survey().parts(), ranges);
             }
             install(exam, exam.index(), exam.index() + 1, staging, ranges, removedEnd);
+            return true;
         }
     }
 

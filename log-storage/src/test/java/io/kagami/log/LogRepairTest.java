@@ -385,7 +385,7 @@ class LogRepairTest {
         Files.delete(damaged.files(".*[.]log").get(1));
         damaged.scrub();
         assertThat(damaged.repair(RepairedLog.DOWN, source).obstacle()).isPresent();
-        assertThat(damaged.view().damage()).noneMatch(DamagedRange::isUnrecordedLoss);
+        assertThat(damaged.view().damage()).containsExactly(DamagedRange.pending(4, 8));
 
         for (int pass = 0; pass < 2; pass++) {
             damaged.repair(source);

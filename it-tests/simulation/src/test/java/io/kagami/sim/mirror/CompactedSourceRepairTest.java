@@ -91,6 +91,16 @@ class CompactedSourceRepairTest extends DamageScenarios {
     }
 
     @Test
+    void replicasWithTheSameDamageDoNotWaitForEachOther() {
+        simulate(1, 3, () -> {
+            mirrorKeys("compact");
+            overwrite(false);
+            world.world.nodes().forEach(node -> Harm.VALUE.to(batch(node, 1, 2)));
+            assertOnlyTheDamagedBatchIsLost();
+        });
+    }
+
+    @Test
     void recordsWithinThisTopicsCompactionLagStay() {
         simulate(() -> {
             world.configs.put("topic.properties.exclude", "min.compaction.lag.ms");
