@@ -5,6 +5,8 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /** The one table of APIs and versions that this broker speaks. */
 public final class ApiTable {
@@ -17,7 +19,19 @@ public final class ApiTable {
 
     private static final Map<Short, Api> BY_KEY = byKey();
 
+    private static final Set<Short> LISTINGS = SUPPORTED.stream()
+            .filter(api -> api.visibility() == Visibility.PUBLIC)
+            .filter(api ->
+                    api.name().matches("Metadata|OffsetFetch|JoinGroup|SyncGroup|.*Describe.*|List(?!Offsets).*"))
+            .map(Api::key)
+            .collect(Collectors.toUnmodifiableSet());
+
     private ApiTable() {}
+
+    /** Whether the size of the response follows the broker's state, however small the request is. */
+    public static boolean isListing(short key) {
+        return LISTINGS.contains(key);
+    }
 
     /** The row of a key, or null when this broker does not speak it. */
     public static Api find(short key) {

@@ -13,13 +13,27 @@ import org.apache.kafka.common.protocol.ApiMessage;
  * @param body decoded body
  * @param frame the frame the body's record slices point into
  * @param arrivalNanos {@link io.kagami.protocol.platform.Platform#nanoTime} when the frame was complete
+ * @param heapBytes an estimate of the heap that the request takes until its response is encoded
+ * @param onRelease ends the reservation of that heap
  */
-public record Request(Api api, RequestHeaderData header, ApiMessage body, ByteBuf frame, long arrivalNanos) {
+public record Request(
+        Api api,
+        RequestHeaderData header,
+        ApiMessage body,
+        ByteBuf frame,
+        long arrivalNanos,
+        long heapBytes,
+        Runnable onRelease) {
+    public Request(Api api, RequestHeaderData header, ApiMessage body, ByteBuf frame, long arrivalNanos) {
+        this(api, header, body, frame, arrivalNanos, 0, () -> {});
+    }
+
     public short version() {
         return header.requestApiVersion();
     }
 
     public void release() {
+        onRelease.run();
         frame.release();
     }
 }

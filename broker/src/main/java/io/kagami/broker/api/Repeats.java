@@ -12,7 +12,13 @@ import java.util.function.Function;
 public final class Repeats {
     public static final int RESPONSES_MAX = 8;
 
-    private final Map<Object, Integer> counts = new HashMap<>();
+    /** Of all keys together, or a request could get the whole state of the broker several times. */
+    public static final int REPEATS_MAX = 100;
+
+    /** By scope and then by key, because a client could choose colliding pairs for a single map. */
+    private final Map<Object, Map<Object, Integer>> counts = new HashMap<>();
+
+    private int repeats;
 
     public static List<String> limit(List<String> names) {
         return new Repeats().limit(names, name -> name);
@@ -20,8 +26,18 @@ public final class Repeats {
 
     /** The counts carry over from one call to the next. */
     public <T> List<T> limit(List<T> entries, Function<T, Object> key) {
+        return limit("", entries, key);
+    }
+
+    /** @param scope what the keys belong to, such as the topic of partitions */
+    public <T> List<T> limit(Object scope, List<T> entries, Function<T, Object> key) {
+        Map<Object, Integer> seen = counts.computeIfAbsent(scope, each -> new HashMap<>());
         return entries.stream()
-                .filter(entry -> counts.merge(key.apply(entry), 1, Integer::sum) <= RESPONSES_MAX)
+                .filter(entry -> admits(seen.merge(key.apply(entry), 1, Integer::sum)))
                 .toList();
+    }
+
+    private boolean admits(int count) {
+        return count == 1 || (count <= RESPONSES_MAX && ++repeats <= REPEATS_MAX);
     }
 }

@@ -5,10 +5,11 @@ import io.kagami.protocol.PatternList;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterableConfig;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -51,7 +52,7 @@ public final class ConfigEdits {
      * @param withoutValue those of them that need a value and have none
      */
     public static Optional<Refusal> malformed(List<String> keys, List<String> withoutValue) {
-        if (Set.copyOf(keys).size() < keys.size()) {
+        if (new HashSet<>(keys).size() < keys.size()) {
             return refusal(Errors.INVALID_REQUEST, "Error due to duplicate config keys");
         }
         return withoutValue.isEmpty()
@@ -109,13 +110,15 @@ public final class ConfigEdits {
     private static String edited(Operation operation, String before, String operand) {
         List<String> values = new ArrayList<>(split(before));
         values.removeIf(String::isEmpty);
-        // an empty value is one too, and no list takes it: better told than passed over
-        for (String value : split(operand)) {
-            if (operation == Operation.SUBTRACT) {
-                values.remove(value);
-            } else if (!values.contains(value)) {
-                values.add(value);
-            }
+        Map<String, Integer> operands = new LinkedHashMap<>();
+        // An empty entry is kept, so that the validation reports it.
+        split(operand).forEach(value -> operands.merge(value, 1, Integer::sum));
+        if (operation == Operation.SUBTRACT) {
+            // As in Kafka, each operand removes one occurrence.
+            values.removeIf(value -> operands.merge(value, -1, Integer::sum) >= 0);
+        } else {
+            values.forEach(operands::remove);
+            values.addAll(operands.keySet());
         }
         return String.join(",", values);
     }

@@ -1,5 +1,6 @@
 package io.kagami.broker.config;
 
+import io.kagami.broker.core.cluster.Refusal;
 import org.apache.kafka.common.config.ConfigDef;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResult;
 import org.apache.kafka.common.protocol.Errors;
@@ -10,7 +11,9 @@ public final class ConfigResults {
     private ConfigResults() {}
 
     public static DescribeConfigsResult refused(Errors error, String message) {
-        return new DescribeConfigsResult().setErrorCode(error.code()).setErrorMessage(message);
+        return new DescribeConfigsResult()
+                .setErrorCode(error.code())
+                .setErrorMessage(Refusal.of(error, message).message());
     }
 
     public static ConfigType typeOf(ConfigDef.Type type) {

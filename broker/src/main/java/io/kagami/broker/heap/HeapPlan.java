@@ -92,6 +92,12 @@ public final class HeapPlan {
         return new HeapPlan(heapBytes, coordinatorLimit, limits);
     }
 
+    /** The most heap that one request may take. Unlike {@link Part#REQUESTS} it has no ceiling, because a request can name every replica. */
+    public static long requestBytesMax() {
+        return Math.max(
+                REQUEST_BYTES_MIN, Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory()) / 8);
+    }
+
     private static long sum(Map<Part, Long> limits) {
         return limits.values().stream().mapToLong(Long::longValue).sum();
     }

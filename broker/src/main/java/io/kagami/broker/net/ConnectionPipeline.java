@@ -2,6 +2,7 @@ package io.kagami.broker.net;
 
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.FrameDecoder;
+import io.kagami.protocol.codec.RequestMemory;
 import io.kagami.protocol.codec.ServerCodec;
 import io.kagami.protocol.platform.Platform;
 import io.netty.channel.Channel;
@@ -35,6 +36,7 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
     private final ConnectionSecurity security;
     private final RequestObserver observer;
     private final ConnectionLimits limits;
+    private final RequestMemory memory;
     private final BooleanSupplier brokersExpected;
     private final ChannelGroup connections;
     private final AtomicLong complained = new AtomicLong(Platform.nanoTime() - COMPLAIN_EVERY_NANOS);
@@ -51,6 +53,7 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
             ConnectionSecurity security,
             RequestObserver observer,
             ConnectionLimits limits,
+            RequestMemory memory,
             BooleanSupplier brokersExpected,
             ChannelGroup connections) {
         this.options = options;
@@ -59,6 +62,7 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
         this.security = security;
         this.observer = observer;
         this.limits = limits;
+        this.memory = memory;
         this.brokersExpected = brokersExpected;
         this.connections = connections;
     }
@@ -110,7 +114,7 @@ final class ConnectionPipeline extends ChannelInitializer<Channel> {
                 .addLast("deadline", deadline.before())
                 .addLast("frames", frames)
                 .addLast("deadline-frames", deadline.after())
-                .addLast(ConnectionSecurity.CODEC_HANDLER, new ServerCodec());
+                .addLast(ConnectionSecurity.CODEC_HANDLER, new ServerCodec(memory, session::isBroker));
         BiFunction<Request, Session, CompletionStage<ApiMessage>> admitted =
                 reserved ? new ReservedConnection(channel, session, handlers, refuse) : handlers;
         channel.pipeline()

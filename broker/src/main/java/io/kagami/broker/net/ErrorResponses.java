@@ -8,12 +8,15 @@ import io.kagami.protocol.PrivateMessages;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.codec.RecordSchema;
 import java.util.Collections;
+import java.util.stream.Stream;
 import org.apache.kafka.common.message.CreateAclsRequestData;
 import org.apache.kafka.common.message.CreateAclsResponseData;
 import org.apache.kafka.common.message.CreateAclsResponseData.AclCreationResult;
 import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteAclsResponseData;
 import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -48,6 +51,15 @@ public final class ErrorResponses {
                     .setFilterResults(Collections.nCopies(
                             delete.filters().size(),
                             new DeleteAclsFilterResult().setErrorCode(code).setErrorMessage(message)));
+        }
+        if (body instanceof DeleteTopicsRequestData delete) {
+            return TopicRows.ofDeletions(Stream.concat(
+                            delete.topicNames().stream().map(name -> new DeletableTopicResult().setName(name)),
+                            delete.topics().stream().map(topic -> new DeletableTopicResult()
+                                    .setName(topic.name())
+                                    .setTopicId(topic.topicId())))
+                    .map(row -> row.setErrorCode(code).setErrorMessage(message))
+                    .toList());
         }
         return AbstractRequest.parseRequest(
                         ApiKeys.forId(request.api().key()),

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  * end in any order (stage two); answers leave in the order of the requests. A request that has no answer (acks=0) gives its place up
  * without a byte.
  *
- * <p>Bounds: at most {@link #OUTSTANDING_MAX} requests and {@link #OUTSTANDING_BYTES_MAX} bytes of frames (or one larger frame) are with
+ * <p>Bounds: at most {@link #OUTSTANDING_MAX} requests and {@link #OUTSTANDING_BYTES_MAX} bytes of frames or heap (or one larger request) are with
  * handlers, and none is started while the socket's output is above its high water mark. Beyond, nothing is read from the socket;
  * what one read had already decoded waits here. All fields belong to the event loop.
  */
@@ -43,13 +43,13 @@ public final class RequestDispatcher extends ChannelInboundHandlerAdapter {
     /** One request's place in the answer queue. */
     private static final class Slot {
         private final Request request;
-        private final int bytes;
+        private final long bytes;
         private ApiMessage answer;
         private boolean done;
 
         Slot(Request request) {
             this.request = request;
-            this.bytes = request.frame().capacity();
+            this.bytes = Math.max(request.frame().capacity(), request.heapBytes());
         }
     }
 

@@ -1,7 +1,9 @@
 package io.kagami.broker.net;
 
+import io.kagami.broker.heap.HeapPlan;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.Transports;
+import io.kagami.protocol.codec.RequestMemory;
 import io.kagami.protocol.platform.Platform;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.channel.Channel;
@@ -36,6 +38,7 @@ public final class SocketServer implements AutoCloseable {
     private final SocketOptions options;
     private final ConnectionLimits limits;
     private final ConnectionRate rate;
+    private final RequestMemory memory = new RequestMemory(HeapPlan.requestBytesMax());
     private volatile LongSupplier reservedFiles = () -> 0;
     private final DescriptorRoom descriptors = DescriptorRoom.ofThisProcess(() -> reservedFiles.getAsLong());
     private final BiFunction<Request, Session, CompletionStage<ApiMessage>> handlers;
@@ -177,7 +180,7 @@ public final class SocketServer implements AutoCloseable {
     private Channel listen(String listener, InetSocketAddress address) throws IOException {
         BooleanSupplier brokers = () -> brokersExpected.test(listener);
         ConnectionPipeline pipeline = new ConnectionPipeline(
-                options, handlers, listener, security.apply(listener), observer, limits, brokers, connections);
+                options, handlers, listener, security.apply(listener), observer, limits, memory, brokers, connections);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(accept, io)
                 .channel(Transports.serverChannel())

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.protocol.ApiTable;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.Response;
+import io.kagami.protocol.codec.ServerCodec;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -68,6 +69,26 @@ class RequestDispatcherTest {
         channel.runPendingTasks();
         channel.finishAndReleaseAll();
         assertThat(frames).allSatisfy(frame -> assertThat(frame.refCnt()).isZero());
+    }
+
+    @Test
+    void aConnectionHasFewListingsInMemory() {
+        for (int id = 0; id < 10; id++) {
+            // Metadata version 0 for all topics.
+            channel.writeInbound(ServerCodec.decode(
+                    Unpooled.buffer()
+                            .writeShort(METADATA)
+                            .writeShort(0)
+                            .writeInt(id)
+                            .writeZero(6),
+                    0));
+        }
+        assertThat(begun).hasSize(4);
+
+        for (int id = 0; id < 10; id++) {
+            answer(id);
+        }
+        assertThat(sent()).hasSize(10);
     }
 
     @Test

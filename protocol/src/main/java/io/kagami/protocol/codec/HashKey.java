@@ -1,6 +1,7 @@
 package io.kagami.protocol.codec;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -75,15 +76,33 @@ record HashKey(List<Part> parts) {
         return constructor.newInstance();
     }
 
-    /** The hash of a string as {@link String#hashCode} has it; nothing is allocated for ASCII. */
+    /** The hash of a string as {@link String#hashCode} has it; nothing is allocated for valid UTF-8. */
     static int ofText(ByteBuf buf, int at, int length) {
         int hash = 0;
         for (int i = at; i < at + length; i++) {
             byte b = buf.getByte(i);
             if (b < 0) {
-                return buf.toString(at, length, StandardCharsets.UTF_8).hashCode();
+                return ByteBufUtil.isText(buf, at, length, StandardCharsets.UTF_8)
+                        ? ofUtf8(buf, at, length)
+                        : buf.toString(at, length, StandardCharsets.UTF_8).hashCode();
             }
             hash = FACTOR * hash + b;
+        }
+        return hash;
+    }
+
+    private static int ofUtf8(ByteBuf buf, int at, int length) {
+        int hash = 0;
+        for (int i = at; i < at + length; ) {
+            byte first = buf.getByte(i++);
+            int leadingOnes = Integer.numberOfLeadingZeros(~(first << 24));
+            int codePoint = first & (0x7f >> leadingOnes);
+            for (int more = leadingOnes - 1; more > 0; more--) {
+                codePoint = (codePoint << 6) | (buf.getByte(i++) & 0x3f);
+            }
+            hash = Character.isBmpCodePoint(codePoint)
+                    ? FACTOR * hash + codePoint
+                    : FACTOR * (FACTOR * hash + Character.highSurrogate(codePoint)) + Character.lowSurrogate(codePoint);
         }
         return hash;
     }

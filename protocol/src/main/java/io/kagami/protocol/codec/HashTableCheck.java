@@ -33,7 +33,7 @@ final class HashTableCheck {
         return sum;
     }
 
-    private static int first(int count) {
+    static int first(int count) {
         return Math.max(CAPACITY_MIN, 2 * Math.min(count, FIRST_HINT_MAX) + 1);
     }
 

@@ -36,6 +36,17 @@ public final class PartWritable implements Writable {
      */
     public static Parts encode(
             ByteBufAllocator allocator, ApiMessage header, short headerVersion, ApiMessage body, short version) {
+        return encode(allocator, header, headerVersion, body, version, Long.MAX_VALUE);
+    }
+
+    /** @throws MalformedFrame if the frame has more than {@code bytesMax} bytes besides records */
+    static Parts encode(
+            ByteBufAllocator allocator,
+            ApiMessage header,
+            short headerVersion,
+            ApiMessage body,
+            short version,
+            long bytesMax) {
         PartWritable out = null;
         try {
             ObjectSerializationCache cache = new ObjectSerializationCache();
@@ -43,12 +54,16 @@ public final class PartWritable implements Writable {
             header.addSize(size, cache, headerVersion);
             body.addSize(size, cache, version);
             int total = size.totalSize();
+            if (Integer.toUnsignedLong(size.sizeExcludingZeroCopy()) > bytesMax) {
+                throw new MalformedFrame("it has more than " + bytesMax
+                        + " bytes; request fewer entries at once, or raise the broker's heap");
+            }
             out = new PartWritable(allocator.ioBuffer(Integer.BYTES + size.sizeExcludingZeroCopy()));
             out.writeInt(total);
             header.write(out, cache, headerVersion);
             body.write(out, cache, version);
             return out.finish(Integer.BYTES + total);
-        } catch (RuntimeException e) {
+        } catch (RuntimeException | OutOfMemoryError e) {
             if (out != null) {
                 out.abandon();
             }

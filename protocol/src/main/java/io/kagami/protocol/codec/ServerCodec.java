@@ -12,6 +12,7 @@ import io.netty.channel.ChannelDuplexHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelPromise;
 import java.io.IOException;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.RequestHeaderData;
 import org.apache.kafka.common.message.ResponseHeaderData;
@@ -29,7 +30,22 @@ public final class ServerCodec extends ChannelDuplexHandler {
     private static final Logger LOG = LoggerFactory.getLogger(ServerCodec.class);
     private static final int KEY_VERSION_CORRELATION = 8;
 
+    /** Assumed for the response of a listing, so that a connection has few of them in memory. */
+    private static final int LISTING_BYTES = 4 << 20;
+
+    private final RequestMemory memory;
+    private final BooleanSupplier fromBroker;
     private boolean closing;
+
+    public ServerCodec() {
+        this(RequestMemory.UNLIMITED, () -> false);
+    }
+
+    /** @param fromBroker whether the peer is another broker, whose requests do not compete with those of clients */
+    public ServerCodec(RequestMemory memory, BooleanSupplier fromBroker) {
+        this.memory = memory;
+        this.fromBroker = fromBroker;
+    }
 
     @Override
     public void channelRead(ChannelHandlerContext ctx, Object message) {
@@ -40,7 +56,7 @@ public final class ServerCodec extends ChannelDuplexHandler {
                 frame.release();
                 return;
             }
-            request = decode(frame, Platform.nanoTime());
+            request = decode(frame, Platform.nanoTime(), memory, fromBroker.getAsBoolean());
         } catch (MalformedFrame e) {
             frame.release();
             close(ctx, e.getMessage());
@@ -55,6 +71,10 @@ public final class ServerCodec extends ChannelDuplexHandler {
      * @throws MalformedFrame when the frame is not a request that this broker speaks
      */
     public static Request decode(ByteBuf frame, long arrivalNanos) {
+        return decode(frame, arrivalNanos, RequestMemory.UNLIMITED, true);
+    }
+
+    private static Request decode(ByteBuf frame, long arrivalNanos, RequestMemory memory, boolean fromBroker) {
         if (frame.readableBytes() < KEY_VERSION_CORRELATION) {
             throw new MalformedFrame("a request of " + frame.readableBytes() + " bytes, too short for a header");
         }
@@ -72,21 +92,36 @@ public final class ServerCodec extends ChannelDuplexHandler {
             throw new MalformedFrame(api.name() + " (api key " + key + ") version " + version + " is not served, only "
                     + api.min() + " to " + api.max());
         }
+        Runnable release = () -> {};
         try {
             short headerVersion = Messages.requestHeaderVersion(key, version);
-            Shapes.checkRequest(frame, key, version, headerVersion);
+            RehashBudget rehashing = new RehashBudget();
+            long heapBytes =
+                    RequestMemory.estimate(Shapes.checkRequest(frame, key, version, headerVersion, memory, rehashing));
+            if (heapBytes >= RequestMemory.LARGE_BYTES && !fromBroker) {
+                release = memory.reserve(heapBytes);
+            }
             ByteBufReadable in = new ByteBufReadable(frame);
             RequestHeaderData header = new RequestHeaderData(in, headerVersion);
             ApiMessage body = Messages.newRequest(key);
             body.read(in, version);
+            rehashing.chargeLists(body);
             // librdkafka 2.15 sends three bytes too many when it asks for all topics; Kafka ignores what is left, for
             // every API
             frame.skipBytes(frame.readableBytes());
-            return new Request(api, header, body, frame, arrivalNanos);
+            return new Request(
+                    api,
+                    header,
+                    body,
+                    frame,
+                    arrivalNanos,
+                    heapBytes + (ApiTable.isListing(key) ? LISTING_BYTES : 0),
+                    release);
         } catch (RuntimeException e) {
+            release.run();
             throw new MalformedFrame(
-                    "a malformed " + api.name() + " request (api key " + key + ") version " + version + ": "
-                            + e.getMessage(),
+                    "an oversized or malformed " + api.name() + " request (api key " + key + ") version " + version
+                            + ": " + e.getMessage(),
                     e);
         }
     }
@@ -114,6 +149,11 @@ public final class ServerCodec extends ChannelDuplexHandler {
         Parts parts;
         try {
             parts = encode(ctx, response);
+        } catch (MalformedFrame | OutOfMemoryError e) {
+            // The error concerns direct memory. The client would wait forever if the connection stayed open.
+            promise.setFailure(e);
+            close(ctx, "no room for the response to " + response.request().api().name() + ": " + e.getMessage());
+            return;
         } catch (RuntimeException e) {
             Request request = response.request();
             LOG.atError()
@@ -134,7 +174,7 @@ public final class ServerCodec extends ChannelDuplexHandler {
         parts.writeTo(ctx, promise);
     }
 
-    private static Parts encode(ChannelHandlerContext ctx, Response response) {
+    private Parts encode(ChannelHandlerContext ctx, Response response) {
         Request request = response.request();
         Api api = request.api();
         short version = request.version();
@@ -145,7 +185,8 @@ public final class ServerCodec extends ChannelDuplexHandler {
                 new ResponseHeaderData().setCorrelationId(request.header().correlationId()),
                 Messages.responseHeaderVersion(api.key(), wireVersion),
                 response.body(),
-                wireVersion);
+                wireVersion,
+                memory.responseBytesMax());
     }
 
     @Override

@@ -29,6 +29,9 @@ sealed interface Shape {
         public void walk(ShapeCursor in) {
             in.skip(sizeMin, name);
             in.charge(boxed);
+            if (sizeMin > Long.BYTES) {
+                in.countName(this, in.index() - sizeMin);
+            }
         }
 
         @Override
@@ -71,6 +74,7 @@ sealed interface Shape {
 
         @Override
         public void walk(ShapeCursor in) {
+            int from = in.index();
             int length = compact ? in.varint(name) - 1 : in.int16(name);
             if (length == -1 && nullable) {
                 return;
@@ -83,6 +87,7 @@ sealed interface Shape {
             }
             boolean ascii = in.skipAscii(length, name);
             if (length > 0) {
+                in.countName(this, from);
                 // Other text than ASCII takes three arrays: one for Latin-1, one for UTF-16, and its trimmed copy.
                 in.charge(STRING
                         + ObjectSizes.align(
@@ -156,6 +161,7 @@ sealed interface Shape {
                         + in.remaining() + " remain");
             }
             in.charge(key == null ? list(count) : hashTable(count));
+            in.countEntries(element instanceof Fixed && element.sizeMin() == 1 ? 0 : count);
             if (key != null && count > HashTableCheck.HARMLESS) {
                 hashed(in, count);
                 return;
@@ -176,6 +182,7 @@ sealed interface Shape {
                 throw new MalformedFrame("array " + name + " before byte " + in.position() + " has " + count
                         + " elements, too many of them with equal or colliding keys");
             }
+            in.chargeRehashing(hashes);
         }
 
         private static long hashTable(int count) {

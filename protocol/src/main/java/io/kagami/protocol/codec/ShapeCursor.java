@@ -10,8 +10,20 @@ final class ShapeCursor {
     private final long budget;
     private int at;
     private long charged;
+    private int entries;
+    private int names;
+    /** Null for a response. */
+    private final RehashBudget rehashing;
+    /** Null unless this walk collects the names. */
+    private final NameCollisions collisions;
 
     ShapeCursor(ByteBuf buf, long budget) {
+        this(buf, budget, null, null);
+    }
+
+    ShapeCursor(ByteBuf buf, long budget, RehashBudget rehashing, NameCollisions collisions) {
+        this.rehashing = rehashing;
+        this.collisions = collisions;
         this.buf = buf;
         this.start = buf.readerIndex();
         this.at = start;
@@ -32,6 +44,34 @@ final class ShapeCursor {
         return charged;
     }
 
+    /** The number of array elements so far, other than single bytes. */
+    int entries() {
+        return entries;
+    }
+
+    void countEntries(int count) {
+        entries += count;
+    }
+
+    /** The number of non-empty strings and UUIDs so far. */
+    int names() {
+        return names;
+    }
+
+    /** For the value that was just walked, which began at this index of the buffer. */
+    void countName(Shape shape, int from) {
+        names++;
+        if (collisions != null) {
+            collisions.add(shape.hash(this, from), buf, from, at);
+        }
+    }
+
+    void chargeRehashing(int[] hashes) {
+        if (rehashing != null) {
+            rehashing.chargeRequest(hashes);
+        }
+    }
+
     int remaining() {
         return end - at;
     }
@@ -43,8 +83,8 @@ final class ShapeCursor {
     void charge(long bytes) {
         charged += bytes;
         if (charged > budget) {
-            throw new MalformedFrame(
-                    "decoding it would take more than " + budget + " bytes of memory, " + (end - start) + " were sent");
+            throw new MalformedFrame("decoding it would take more than " + budget + " bytes of memory, " + (end - start)
+                    + " were sent; send fewer entries at once, or raise the heap");
         }
     }
 

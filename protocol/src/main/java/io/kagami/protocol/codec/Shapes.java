@@ -37,10 +37,33 @@ final class Shapes {
      * @throws MalformedFrame naming the field
      */
     static long checkRequest(ByteBuf frame, short key, short version, short headerVersion) {
-        ShapeCursor in = new ShapeCursor(frame, DecodeBudget.request(frame.readableBytes()));
+        return checkRequest(frame, key, version, headerVersion, RequestMemory.UNLIMITED, new RehashBudget())
+                .charged();
+    }
+
+    /** Also checks what handling the request would cost. Returns the cursor at its end. */
+    static ShapeCursor checkRequest(
+            ByteBuf frame,
+            short key,
+            short version,
+            short headerVersion,
+            RequestMemory memory,
+            RehashBudget rehashing) {
+        long budget = Math.min(DecodeBudget.request(frame.readableBytes()), memory.requestBytesMax());
+        ShapeCursor in = new ShapeCursor(frame, budget, rehashing, null);
+        walkRequest(in, key, version, headerVersion);
+        memory.checkSize(RequestMemory.estimate(in));
+        if (in.names() > NameCollisions.HARMLESS) {
+            NameCollisions collisions = new NameCollisions(in.names());
+            walkRequest(new ShapeCursor(frame, budget, null, collisions), key, version, headerVersion);
+            collisions.check();
+        }
+        return in;
+    }
+
+    private static void walkRequest(ShapeCursor in, short key, short version, short headerVersion) {
         REQUEST_HEADERS.get(headerVersion - 1).walk(in);
         request(key, version).walk(in);
-        return in.charged();
     }
 
     /** Checks the body of a response from the reader index on. */

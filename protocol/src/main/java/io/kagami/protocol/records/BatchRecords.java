@@ -13,11 +13,18 @@ final class BatchRecords {
     static final int COUNT_AT = 57;
     private static final int RECORD_BYTES_MIN = 7;
 
+    /** A header of two bytes takes this much heap once it is decoded. */
+    private static final int HEADER_OBJECT_BYTES = 128;
+
+    private static final int HEADERS_BUDGET_MIN = 16 << 20;
+
     private final BatchView batch;
     private final ByteBuffer in;
     private final int recordBytesMax;
+    private final int headersBytesMax;
 
-    private BatchRecords(BatchView batch, ByteBuffer in, int recordBytesMax) {
+    private BatchRecords(BatchView batch, ByteBuffer in, int recordBytesMax, int headersBytesMax) {
+        this.headersBytesMax = headersBytesMax;
         this.batch = batch;
         this.in = in;
         this.recordBytesMax = recordBytesMax;
@@ -27,12 +34,13 @@ final class BatchRecords {
         ByteBuffer bytes = batch.bytes();
         int count = bytes.getInt(COUNT_AT);
         ByteBuffer payload = bytes.slice(HEADER_BYTES, bytes.limit() - HEADER_BYTES);
-        ByteBuffer records = Inflater.inflate(batch, payload, budget.batchBytesMax());
+        ByteBuffer records = Inflater.inflate(batch, payload, budget.batchBytesMax(), budget.onInflated());
         if (count < 0 || (long) count * RECORD_BYTES_MIN > records.remaining()) {
             throw new MalformedRecords(batch + " declares " + count + " records in " + records.remaining() + " bytes");
         }
         int recordBytesMax = batch.codec() == Codec.NONE ? Integer.MAX_VALUE : budget.recordBytesMax();
-        new BatchRecords(batch, records, recordBytesMax).readAll(count, bytes.getLong(BASE_TIMESTAMP_AT), consumer);
+        new BatchRecords(batch, records, recordBytesMax, Math.max(HEADERS_BUDGET_MIN, budget.batchBytesMax()))
+                .readAll(count, bytes.getLong(BASE_TIMESTAMP_AT), consumer);
     }
 
     private void readAll(int count, long baseTimestamp, Consumer<RecordView> consumer) {
@@ -78,11 +86,17 @@ final class BatchRecords {
         if (count == 0) {
             return List.of();
         }
+        long heapBytes = (long) HEADER_OBJECT_BYTES * count;
         List<RecordHeader> headers = new ArrayList<>(Math.min(count, 16));
         for (int i = 0; i < count; i++) {
             ByteBuffer key = bytes();
             if (key == null) {
                 throw new MalformedRecords("a record header of " + batch + " has no key");
+            }
+            heapBytes += 4L * key.remaining(); // a buffer of characters and a string
+            if (heapBytes > headersBytesMax) {
+                throw new MalformedRecords("the " + count + " headers of a record of " + batch + " need more than "
+                        + headersBytesMax + " bytes of memory; use fewer headers, or raise the heap");
             }
             headers.add(new RecordHeader(StandardCharsets.UTF_8.decode(key).toString(), bytes()));
         }

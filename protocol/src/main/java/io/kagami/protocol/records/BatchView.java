@@ -4,6 +4,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
 import org.apache.kafka.common.record.TimestampType;
 import org.apache.kafka.common.record.internal.RecordBatch;
 
@@ -112,8 +113,13 @@ public final class BatchView {
     /**
      * @param batchBytesMax what the records of a compressed batch may inflate to, all together
      * @param recordBytesMax the largest record of a compressed batch, without the bytes of its length
+     * @param onInflated receives the size of each decompressed part in format 2, also if the batch is then refused
      */
-    public record Budget(int batchBytesMax, int recordBytesMax) {}
+    public record Budget(int batchBytesMax, int recordBytesMax, IntConsumer onInflated) {
+        public Budget(int batchBytesMax, int recordBytesMax) {
+            this(batchBytesMax, recordBytesMax, bytes -> {});
+        }
+    }
 
     /** All records; see {@link #forEach}. */
     public List<RecordView> records(int inflatedBytesMax) {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.function.IntConsumer;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.utils.internals.BufferSupplier;
 
@@ -17,6 +18,10 @@ final class Inflater {
 
     /** The payload itself when it is not compressed. */
     static ByteBuffer inflate(BatchView batch, ByteBuffer payload, int bytesMax) {
+        return inflate(batch, payload, bytesMax, bytes -> {});
+    }
+
+    static ByteBuffer inflate(BatchView batch, ByteBuffer payload, int bytesMax, IntConsumer onInflated) {
         Codec codec = batch.codec();
         if (codec == Codec.NONE) {
             return payload;
@@ -27,13 +32,14 @@ final class Inflater {
         }
         try (InputStream in =
                 codec.compression().wrapForInput(payload.duplicate(), batch.magic(), BufferSupplier.NO_CACHING)) {
-            return readAll(batch, in, bytesMax);
+            return readAll(batch, in, bytesMax, onInflated);
         } catch (IOException | KafkaException | IllegalArgumentException e) {
             throw new MalformedRecords(batch + " cannot be decompressed as " + codec + ": " + e.getMessage(), e);
         }
     }
 
-    private static ByteBuffer readAll(BatchView batch, InputStream in, int bytesMax) throws IOException {
+    private static ByteBuffer readAll(BatchView batch, InputStream in, int bytesMax, IntConsumer onInflated)
+            throws IOException {
         byte[] out = new byte[Math.max(1, Math.min(bytesMax, FIRST_STEP_BYTES))];
         int size = 0;
         while (true) {
@@ -42,6 +48,7 @@ final class Inflater {
                 return ByteBuffer.wrap(out, 0, size).slice();
             }
             size += read;
+            onInflated.accept(read);
             if (size == out.length) {
                 if (size >= bytesMax) {
                     if (in.read() < 0) {

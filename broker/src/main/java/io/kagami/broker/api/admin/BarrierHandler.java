@@ -10,7 +10,6 @@ import io.kagami.protocol.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.config.ConfigResource;
-import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -54,10 +53,6 @@ final class BarrierHandler implements Handler {
         Refusal refusal = problem.isEmpty()
                 ? MetadataErrors.refusalIn(failure)
                 : Refusal.of(Errors.BROKER_NOT_AVAILABLE, problem);
-        ApiMessage response = ErrorResponses.of(request, Errors.forCode(refusal.errorCode()), refusal.message());
-        if (response instanceof DeleteTopicsResponseData deletions) {
-            deletions.responses().forEach(topic -> topic.setErrorMessage(refusal.message()));
-        }
-        return response;
+        return ErrorResponses.of(request, Errors.forCode(refusal.errorCode()), refusal.message());
     }
 }

@@ -15,6 +15,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.Request;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -152,7 +153,7 @@ final class ConfigHandler {
     /** Null when all are wanted. */
     private static Set<String> wanted(DescribeConfigsResource resource) {
         List<String> keys = resource.configurationKeys();
-        return keys == null || keys.isEmpty() ? null : Set.copyOf(keys);
+        return keys == null || keys.isEmpty() ? null : new HashSet<>(keys);
     }
 
     private DescribeConfigsResult describeTopic(String name, Set<String> wanted, boolean synonyms, boolean docs) {

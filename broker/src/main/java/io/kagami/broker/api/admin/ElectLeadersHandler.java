@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.ReplicationChange.LeadersElected;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import java.util.List;
 import java.util.Optional;
@@ -45,12 +46,13 @@ final class ElectLeadersHandler implements Handler {
             ReplicaElectionResult row = new ReplicaElectionResult().setTopic(wanted.topic());
             response.replicaElectionResults().add(row);
             TopicImage topic = image.topics().get(wanted.topic());
+            String name = Printable.shorten(wanted.topic());
             for (int number : wanted.partitions()) {
                 PartitionResult result =
                         new PartitionResult().setPartitionId(number).setErrorMessage(null);
                 row.partitionResult().add(result);
                 Optional<Refusal> refusal = knownType
-                        ? check(wanted.topic(), topic, number, unclean)
+                        ? check(name, topic, number, unclean)
                         : Optional.of(
                                 Refusal.of(Errors.INVALID_REQUEST, "Unknown election type " + body.electionType()));
                 if (refusal.isPresent()) {

@@ -2,6 +2,7 @@ package io.kagami.broker.api.admin;
 
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.ApiVersionsAnswer;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -39,7 +40,7 @@ final class FeaturesHandler {
                 return CompletableFuture.completedFuture(reply.setErrorCode(Errors.INVALID_UPDATE_VERSION.code())
                         .setErrorMessage("The update failed for all features since the following feature had an error: "
                                 + "Invalid update version " + update.maxVersionLevel() + " for feature "
-                                + update.feature() + ". " + problem));
+                                + Printable.shorten(update.feature()) + ". " + problem));
             }
             if (request.version() < NO_RESULTS_FROM) {
                 reply.results()
@@ -61,7 +62,7 @@ final class FeaturesHandler {
         }
         if (!ApiVersionsAnswer.FEATURES.containsKey(update.feature())) {
             return update.maxVersionLevel() == 0
-                    ? "Feature " + update.feature() + " not found."
+                    ? "Feature " + Printable.shorten(update.feature()) + " not found."
                     : "Local controller " + nodeId + " does not support this feature.";
         }
         short level = ApiVersionsAnswer.level(update.feature(), upgraded.getAsBoolean());

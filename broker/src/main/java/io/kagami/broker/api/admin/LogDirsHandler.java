@@ -17,13 +17,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDir;
 import org.apache.kafka.common.message.AlterReplicaLogDirsRequestData.AlterReplicaLogDirTopic;
@@ -31,7 +35,6 @@ import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData;
 import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData.AlterReplicaLogDirPartitionResult;
 import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData.AlterReplicaLogDirTopicResult;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
-import org.apache.kafka.common.message.DescribeLogDirsRequestData.DescribableLogDirTopic;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsPartition;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDirsResult;
@@ -50,6 +53,8 @@ import org.slf4j.LoggerFactory;
 public final class LogDirsHandler implements Handler {
     private static final Logger LOG = LoggerFactory.getLogger(LogDirsHandler.class);
 
+    private static final int TOPIC_CHARACTERS_MAX = 249;
+
     private final LogDirectories logs;
     private final Partitions partitions;
     private final Runnable begun;
@@ -65,6 +70,7 @@ public final class LogDirsHandler implements Handler {
     public CompletionStage<ApiMessage> handle(Request request, Session session) {
         DescribeLogDirsRequestData body = (DescribeLogDirsRequestData) request.body();
         DescribeLogDirsResponseData reply = new DescribeLogDirsResponseData();
+        Predicate<LogName> wanted = wanted(body);
         Collection<LogMoves.Growing> growing = logs.moves().growing();
         Map<Path, Collection<PartitionLog>> placed = logs.byDirectory();
         for (LogDirectory.State each : logs.states()) {
@@ -78,12 +84,12 @@ public final class LogDirsHandler implements Handler {
             room(each.path(), row);
             Map<String, DescribeLogDirsTopic> topics = new TreeMap<>();
             for (PartitionLog log : placed.get(each.path())) {
-                if (log.readable() && wanted(body, log.name())) {
+                if (log.readable() && wanted.test(log.name())) {
                     add(topics, log.name()).setPartitionSize(log.view().sizeInBytes());
                 }
             }
             for (LogMoves.Growing copy : growing) {
-                if (copy.directory().equals(each.path()) && wanted(body, copy.name())) {
+                if (copy.directory().equals(each.path()) && wanted.test(copy.name())) {
                     add(topics, copy.name())
                             .setIsFutureKey(true)
                             .setPartitionSize(copy.sizeInBytes())
@@ -137,7 +143,7 @@ public final class LogDirsHandler implements Handler {
     }
 
     private CompletableFuture<Errors> move(LogName name, String directory) {
-        if (!DirectoryNames.hasFuture(name)) {
+        if (name.topic().length() > TOPIC_CHARACTERS_MAX || !DirectoryNames.hasFuture(name)) {
             return CompletableFuture.completedFuture(Errors.INVALID_TOPIC_EXCEPTION);
         }
         Optional<LogDirectory.State> target = logs.states().stream()
@@ -168,12 +174,14 @@ public final class LogDirsHandler implements Handler {
     }
 
     /** Null asks for all. */
-    private static boolean wanted(DescribeLogDirsRequestData body, LogName log) {
+    private static Predicate<LogName> wanted(DescribeLogDirsRequestData body) {
         if (body.topics() == null) {
-            return true;
+            return log -> true;
         }
-        DescribableLogDirTopic topic = body.topics().find(log.topic());
-        return topic != null && topic.partitions().contains(log.partition());
+        Map<String, Set<Integer>> named = new HashMap<>();
+        body.topics().forEach(topic -> named.computeIfAbsent(topic.topic(), name -> new HashSet<>())
+                .addAll(topic.partitions()));
+        return log -> named.getOrDefault(log.topic(), Set.of()).contains(log.partition());
     }
 
     private static void room(Path directory, DescribeLogDirsResult row) {

@@ -7,8 +7,10 @@ import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Access;
 import io.kagami.broker.net.Session;
+import io.kagami.broker.net.TopicRows;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
+import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -50,6 +52,9 @@ import org.slf4j.LoggerFactory;
 final class MetadataHandler {
     private static final Logger LOG = LoggerFactory.getLogger(MetadataHandler.class);
     private static final int PARTITIONS_PER_ANSWER_MAX = 2000;
+    /** A client repeats its request for the topics that are still missing. */
+    private static final int CREATIONS_MAX = 1_000;
+
     private static final short BY_ID_FROM = 12;
     private static final short LISTENER_ERROR_FROM = 6;
     private static final byte BROKERS = 1;
@@ -91,16 +96,18 @@ final class MetadataHandler {
         if (version >= 8 && version <= 10 && body.includeClusterAuthorizedOperations()) {
             answer.setClusterAuthorizedOperations(clusterOperations(session.access()));
         }
+        List<MetadataResponseTopic> rows = new ArrayList<>();
         if (asked == null || (version == 0 && asked.isEmpty())) {
             image.topics().values().stream()
                     .filter(topic -> isVisible(access, topic.name()))
-                    .forEach(topic -> answer.topics().add(known(topic, view)));
+                    .forEach(topic -> rows.add(known(topic, view)));
         } else if (asked.stream().anyMatch(topic -> !topic.topicId().equals(Uuid.ZERO_UUID))) {
-            byId(image, view, access, asked, answer);
+            byId(image, view, access, asked, rows);
         } else {
             boolean mayCreate = options.autoCreateTopics() && (version < 4 || body.allowAutoTopicCreation());
-            byName(image, view, access, asked, mayCreate, answer);
+            byName(image, view, access, asked, mayCreate, rows);
         }
+        answer.setTopics(TopicRows.ofMetadata(rows));
         if (version >= 8 && body.includeTopicAuthorizedOperations()) {
             // also of names that there are not: one may create them
             answer.topics().stream()
@@ -147,32 +154,30 @@ final class MetadataHandler {
             Access access,
             List<MetadataRequestTopic> asked,
             boolean mayCreate,
-            MetadataResponseData answer) {
+            List<MetadataResponseTopic> rows) {
+        Set<String> seen = new HashSet<>();
+        int creations = 0;
         for (MetadataRequestTopic one : asked) {
             String name = one.name();
             if (name == null) {
-                answer.topics().add(unknown(name, Uuid.ZERO_UUID, Errors.INVALID_REQUEST));
+                rows.add(unknown(name, Uuid.ZERO_UUID, Errors.INVALID_REQUEST));
+                continue;
+            }
+            if (!seen.add(name)) {
                 continue;
             }
             TopicImage topic = image.topics().get(name);
             if (!checkDescribe(access, name) || (topic == null && mayCreate && !access.checkCreateTopic(name))) {
-                if (answer.topics().find(name) == null) {
-                    answer.topics()
-                            .add(unknown(name, Uuid.ZERO_UUID, Errors.TOPIC_AUTHORIZATION_FAILED)
-                                    .setIsInternal(false));
-                }
-                continue;
-            }
-            if (topic != null) {
-                if (answer.topics().find(name) == null) {
-                    answer.topics().add(known(topic, view));
-                }
-                continue;
-            }
-            Errors error = legal(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
-            if (answer.topics().find(name) == null) {
-                answer.topics().add(unknown(name, Uuid.ZERO_UUID, error));
-                if (mayCreate && error == Errors.UNKNOWN_TOPIC_OR_PARTITION && !awaited.contains(image, name)) {
+                rows.add(unknown(name, Uuid.ZERO_UUID, Errors.TOPIC_AUTHORIZATION_FAILED)
+                        .setIsInternal(false));
+            } else if (topic != null) {
+                rows.add(known(topic, view));
+            } else if (!legal(name)) {
+                rows.add(unknown(name, Uuid.ZERO_UUID, Errors.INVALID_TOPIC_EXCEPTION));
+            } else {
+                rows.add(unknown(name, Uuid.ZERO_UUID, Errors.UNKNOWN_TOPIC_OR_PARTITION));
+                if (mayCreate && creations < CREATIONS_MAX && !awaited.contains(image, name)) {
+                    creations++;
                     create(name);
                 }
             }
@@ -185,12 +190,11 @@ final class MetadataHandler {
 
     /** The whole request fails, and the answer says nothing of the cluster. */
     private static MetadataResponseData refused(List<MetadataRequestTopic> asked) {
-        MetadataResponseData answer = new MetadataResponseData();
-        for (MetadataRequestTopic topic : asked) {
-            String name = topic.name() == null ? "" : topic.name();
-            answer.topics().add(unknown(name, topic.topicId(), Errors.INVALID_REQUEST));
-        }
-        return answer;
+        return new MetadataResponseData()
+                .setTopics(TopicRows.ofMetadata(asked.stream()
+                        .map(topic -> unknown(
+                                topic.name() == null ? "" : topic.name(), topic.topicId(), Errors.INVALID_REQUEST))
+                        .toList()));
     }
 
     private static void byId(
@@ -198,18 +202,17 @@ final class MetadataHandler {
             ClientView view,
             Access access,
             List<MetadataRequestTopic> asked,
-            MetadataResponseData answer) {
+            List<MetadataResponseTopic> rows) {
         Set<Uuid> seen = new HashSet<>();
         for (MetadataRequestTopic one : asked) {
             if (one.topicId().equals(Uuid.ZERO_UUID) || !seen.add(one.topicId())) {
                 continue;
             }
-            answer.topics()
-                    .add(image.topic(one.topicId())
-                            .map(topic -> checkDescribe(access, topic.name())
-                                    ? known(topic, view)
-                                    : unknown(null, topic.id(), Errors.TOPIC_AUTHORIZATION_FAILED))
-                            .orElseGet(() -> unknown(null, one.topicId(), Errors.UNKNOWN_TOPIC_ID)));
+            rows.add(image.topic(one.topicId())
+                    .map(topic -> checkDescribe(access, topic.name())
+                            ? known(topic, view)
+                            : unknown(null, topic.id(), Errors.TOPIC_AUTHORIZATION_FAILED))
+                    .orElseGet(() -> unknown(null, one.topicId(), Errors.UNKNOWN_TOPIC_ID)));
         }
     }
 
@@ -299,6 +302,7 @@ final class MetadataHandler {
         ClusterImage image = cluster.image();
         DescribeTopicPartitionsResponseData answer = new DescribeTopicPartitionsResponseData();
         Access access = session.access();
+        List<DescribeTopicPartitionsResponseTopic> rows = new ArrayList<>();
         TreeSet<String> names = new TreeSet<>();
         if (body.topics().isEmpty()) {
             names.addAll(image.topics().keySet());
@@ -308,11 +312,11 @@ final class MetadataHandler {
         }
         if (body.cursor() != null && badCursor(body)) {
             // each as often as it is in the request
-            body.topics().forEach(topic -> answer.topics()
-                    .add(new DescribeTopicPartitionsResponseTopic()
+            body.topics()
+                    .forEach(topic -> rows.add(new DescribeTopicPartitionsResponseTopic()
                             .setErrorCode(Errors.INVALID_REQUEST.code())
                             .setName(topic.name())));
-            return CompletableFuture.completedFuture(answer);
+            return CompletableFuture.completedFuture(answer.setTopics(TopicRows.ofDescriptions(rows)));
         }
         String fromTopic = body.cursor() == null ? "" : body.cursor().topicName();
         int fromPartition = body.cursor() == null ? 0 : body.cursor().partitionIndex();
@@ -326,28 +330,24 @@ final class MetadataHandler {
                 break;
             }
             if (!checkDescribe(access, name)) {
-                answer.topics()
-                        .add(new DescribeTopicPartitionsResponseTopic()
-                                .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
-                                .setName(name));
+                rows.add(new DescribeTopicPartitionsResponseTopic()
+                        .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())
+                        .setName(name));
                 continue;
             }
             TopicImage topic = image.topics().get(name);
             if (topic == null) {
                 Errors error = legal(name) ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.INVALID_TOPIC_EXCEPTION;
-                answer.topics()
-                        .add(new DescribeTopicPartitionsResponseTopic()
-                                .setErrorCode(error.code())
-                                .setName(name)
-                                .setIsInternal(OwnTopics.contains(name))
-                                .setTopicAuthorizedOperations(topicOperations(access, name)));
+                rows.add(new DescribeTopicPartitionsResponseTopic()
+                        .setErrorCode(error.code())
+                        .setName(name)
+                        .setIsInternal(OwnTopics.contains(name))
+                        .setTopicAuthorizedOperations(topicOperations(access, name)));
                 continue;
             }
             int first = name.equals(fromTopic) ? fromPartition : 0;
-            int end = Math.min(topic.partitions(), first + room);
-            answer.topics()
-                    .add(described(topic, view, first, end)
-                            .setTopicAuthorizedOperations(topicOperations(access, name)));
+            int end = (int) Math.min(topic.partitions(), (long) first + room);
+            rows.add(described(topic, view, first, end).setTopicAuthorizedOperations(topicOperations(access, name)));
             room -= Math.max(0, end - first);
             if (end < topic.partitions()) {
                 answer.setNextCursor(new DescribeTopicPartitionsResponseData.Cursor()
@@ -356,7 +356,7 @@ final class MetadataHandler {
                 break;
             }
         }
-        return CompletableFuture.completedFuture(answer);
+        return CompletableFuture.completedFuture(answer.setTopics(TopicRows.ofDescriptions(rows)));
     }
 
     /** A cursor must name a topic that is asked for and a partition that can exist. */

@@ -122,7 +122,7 @@ public final class QuorumHandler {
                     new DescribeQuorumResponseData.TopicData().setTopicName(topic.topicName());
             response.topics().add(row);
             for (DescribeQuorumRequestData.PartitionData partition :
-                    repeats.limit(topic.partitions(), each -> List.of(topic.topicName(), each.partitionIndex()))) {
+                    repeats.limit(topic.topicName(), topic.partitions(), each -> each.partitionIndex())) {
                 if (topic.topicName().equals(Topic.CLUSTER_METADATA_TOPIC_NAME) && partition.partitionIndex() == 0) {
                     row.partitions().add(QuorumDescription.partition(quorum, clock.millis()));
                     response.setNodes(QuorumDescription.nodes(

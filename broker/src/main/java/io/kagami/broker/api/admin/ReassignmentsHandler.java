@@ -11,6 +11,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
 import io.kagami.broker.core.cluster.ReplicationRules;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.Request;
 import java.util.List;
 import java.util.Optional;
@@ -49,12 +50,14 @@ final class ReassignmentsHandler {
         for (ReassignableTopic topic : body.topics()) {
             ReassignableTopicResponse row = new ReassignableTopicResponse().setName(topic.name());
             response.responses().add(row);
+            // Each error quotes the name. A name that is shortened is too long for a topic either way.
+            String name = Printable.shorten(topic.name());
             for (ReassignablePartition wanted : topic.partitions()) {
                 ReassignablePartitionResponse result = new ReassignablePartitionResponse()
                         .setPartitionIndex(wanted.partitionIndex())
                         .setErrorMessage(null);
                 row.partitions().add(result);
-                Optional<Refusal> refusal = check(image, topic.name(), wanted, body.allowReplicationFactorChange());
+                Optional<Refusal> refusal = check(image, name, wanted, body.allowReplicationFactorChange());
                 if (refusal.isPresent()) {
                     fail(result, refusal.get());
                     continue;
@@ -128,8 +131,7 @@ final class ReassignmentsHandler {
             for (ListPartitionReassignmentsTopics wanted : body.topics()) {
                 TopicImage topic = image.topics().get(wanted.name());
                 if (topic != null) {
-                    List<Integer> numbers =
-                            repeats.limit(wanted.partitionIndexes(), number -> List.of(topic.name(), number));
+                    List<Integer> numbers = repeats.limit(topic.name(), wanted.partitionIndexes(), number -> number);
                     list(topic, numbers.stream().mapToInt(Integer::intValue), response);
                 }
             }

@@ -14,6 +14,7 @@ import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.cluster.TopicRecord.TopicDeleted;
 import io.kagami.broker.net.Session;
+import io.kagami.broker.net.TopicRows;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
@@ -274,7 +275,6 @@ final class TopicHandler {
         asked.stream()
                 .filter(topic -> !malformed(topic))
                 .forEach(topic -> times.merge(subject(topic), 1, Integer::sum));
-        DeleteTopicsResponseData answer = new DeleteTopicsResponseData();
         Set<Object> answered = new HashSet<>();
         List<CompletableFuture<DeletableTopicResult>> results = new ArrayList<>();
         for (DeleteTopicState topic : asked) {
@@ -290,18 +290,14 @@ final class TopicHandler {
                 delete(topic, image, times).ifPresent(results::add);
             }
         }
-        return Tasks.all(results).thenApply(all -> {
-            all.forEach(answer.responses()::add);
-            return answer;
-        });
+        return Tasks.all(results).thenApply(TopicRows::ofDeletions);
     }
 
     private static DeleteTopicsResponseData deletionDisabled(List<DeleteTopicState> asked, short version) {
         Errors error = version < 3 ? Errors.INVALID_REQUEST : Errors.TOPIC_DELETION_DISABLED;
-        DeleteTopicsResponseData answer = new DeleteTopicsResponseData();
-        asked.forEach(topic ->
-                answer.responses().add(deleted(topic.name(), topic.topicId(), new Refusal(error.code(), null))));
-        return answer;
+        return TopicRows.ofDeletions(asked.stream()
+                .map(topic -> deleted(topic.name(), topic.topicId(), new Refusal(error.code(), null)))
+                .toList());
     }
 
     private CompletableFuture<DeletableTopicResult> delete(TopicImage topic) {

@@ -5,6 +5,7 @@ import io.kagami.broker.partition.ParkedFetch;
 import io.kagami.protocol.codec.SliceRecords;
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -38,7 +39,17 @@ final class FetchSessions {
     private static final short TOPIC_IDS_FROM = 13;
 
     /** Names a partition as the client does: by name below version 13, by id from there on. */
-    record Named(String topic, Uuid topicId, int partition) {
+    record Named(String topic, Uuid topicId, int partition) implements Comparable<Named> {
+        private static final Comparator<Named> ORDER = Comparator.comparingInt(Named::partition)
+                .thenComparing(Named::topic, Comparator.nullsFirst(Comparator.naturalOrder()))
+                .thenComparing(Named::topicId, Comparator.nullsFirst(Comparator.naturalOrder()));
+
+        /** A hash map needs the order to stay fast if a client chooses colliding keys. */
+        @Override
+        public int compareTo(Named other) {
+            return ORDER.compare(this, other);
+        }
+
         /** What it counts towards the limit on partitions. The topic need not exist, so its name can have any length. */
         int weight() {
             return topic == null ? 1 : 1 + topic.length() / NAME_CHARACTERS_PER_PARTITION;
@@ -53,7 +64,13 @@ final class FetchSessions {
             int currentLeaderEpoch,
             int lastFetchedEpoch,
             long startOffset,
-            long highWatermark) {
+            long highWatermark)
+            implements Comparable<Wanted> {
+        @Override
+        public int compareTo(Wanted other) {
+            return key.compareTo(other.key);
+        }
+
         Wanted withKey(Named equal) {
             return new Wanted(
                     equal, offset, bytesMax, currentLeaderEpoch, lastFetchedEpoch, startOffset, highWatermark);

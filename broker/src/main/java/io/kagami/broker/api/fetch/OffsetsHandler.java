@@ -12,7 +12,9 @@ import io.kagami.log.StorageFault;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.records.MalformedRecords;
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -68,6 +70,7 @@ public final class OffsetsHandler {
         ListOffsetsRequestData body = (ListOffsetsRequestData) request.body();
         boolean committed = body.isolationLevel() == READ_COMMITTED;
         ListOffsetsResponseData response = new ListOffsetsResponseData();
+        Map<String, Set<Integer>> searched = new HashMap<>();
         for (ListOffsetsTopic topic : body.topics()) {
             Set<Integer> seen = new HashSet<>();
             Set<Integer> twice = topic.partitions().stream()
@@ -77,7 +80,15 @@ public final class OffsetsHandler {
             ListOffsetsTopicResponse answers = new ListOffsetsTopicResponse().setName(topic.name());
             for (ListOffsetsPartition wanted : topic.partitions()) {
                 if (!twice.contains(wanted.partitionIndex())) {
-                    answers.partitions().add(listOne(topic.name(), wanted, request.version(), committed));
+                    // A search decompresses a batch, so a repeated topic must not multiply it.
+                    boolean repeated = (wanted.timestamp() >= 0 || wanted.timestamp() == MAX_TIMESTAMP)
+                            && !searched.computeIfAbsent(topic.name(), name -> new HashSet<>())
+                                    .add(wanted.partitionIndex());
+                    answers.partitions()
+                            .add(
+                                    repeated
+                                            ? offsetError(wanted, Errors.INVALID_REQUEST)
+                                            : listOne(topic.name(), wanted, request.version(), committed));
                 } else if (seen.remove(wanted.partitionIndex())) {
                     answers.partitions().add(offsetError(wanted, Errors.INVALID_REQUEST));
                 }

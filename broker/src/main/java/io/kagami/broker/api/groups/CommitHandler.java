@@ -11,7 +11,9 @@ import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -78,11 +80,11 @@ public final class CommitHandler {
             Optional<TopicImage> found = byId
                     ? image.topic(topic.topicId())
                     : Optional.ofNullable(image.topics().get(topic.name()));
-            List<OffsetCommitRequestPartition> good = topic.partitions().stream()
-                    .filter(p -> found.isPresent()
-                            && p.partitionIndex() >= 0
-                            && p.partitionIndex() < found.get().partitions())
-                    .toList();
+            int count = found.map(TopicImage::partitions).orElse(0);
+            List<OffsetCommitRequestPartition> good = new ArrayList<>();
+            List<OffsetCommitRequestPartition> bad = new ArrayList<>();
+            topic.partitions()
+                    .forEach(p -> (p.partitionIndex() >= 0 && p.partitionIndex() < count ? good : bad).add(p));
             if (!good.isEmpty()) {
                 known.topics()
                         .add(new OffsetCommitRequestTopic()
@@ -90,8 +92,6 @@ public final class CommitHandler {
                                 .setTopicId(topic.topicId())
                                 .setPartitions(good));
             }
-            List<OffsetCommitRequestPartition> bad = new ArrayList<>(topic.partitions());
-            bad.removeAll(good);
             Errors why = byId && found.isEmpty() ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION;
             if (!bad.isEmpty() || topic.partitions().isEmpty()) {
                 refused.topics().add(refusal(topic, bad, why));
@@ -151,19 +151,21 @@ public final class CommitHandler {
 
     /** One row per topic, also where some of its partitions were known and some not. */
     private static OffsetCommitResponseData merge(OffsetCommitResponseData reply, OffsetCommitResponseData refused) {
+        Map<Object, OffsetCommitResponseTopic> rows = new HashMap<>();
+        reply.topics().forEach(row -> rows.putIfAbsent(idOrName(row), row));
         for (OffsetCommitResponseTopic topic : refused.topics()) {
-            Optional<OffsetCommitResponseTopic> same = reply.topics().stream()
-                    .filter(row -> row.topicId().equals(topic.topicId())
-                            && (row.name().equals(topic.name())
-                                    || !topic.topicId().equals(Uuid.ZERO_UUID)))
-                    .findFirst();
-            if (same.isPresent()) {
-                same.get().partitions().addAll(topic.partitions());
-            } else {
+            OffsetCommitResponseTopic same = rows.putIfAbsent(idOrName(topic), topic);
+            if (same == null) {
                 reply.topics().add(topic);
+            } else {
+                same.partitions().addAll(topic.partitions());
             }
         }
         return reply;
+    }
+
+    private static Object idOrName(OffsetCommitResponseTopic row) {
+        return row.topicId().equals(Uuid.ZERO_UUID) ? row.name() : row.topicId();
     }
 
     public CompletionStage<ApiMessage> fetch(Request request, Session session) {
@@ -187,7 +189,7 @@ public final class CommitHandler {
             Repeats repeats = new Repeats();
             asked.topics()
                     .forEach(topic -> topic.setPartitionIndexes(repeats.limit(
-                            topic.partitionIndexes(), partition -> List.of(topic.name(), topic.topicId(), partition))));
+                            List.of(topic.name(), topic.topicId()), topic.partitionIndexes(), partition -> partition)));
         }
         ClusterImage image = cluster.image();
         boolean byId = version >= TOPIC_IDS_FROM;

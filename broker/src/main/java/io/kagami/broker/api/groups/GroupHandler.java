@@ -14,9 +14,12 @@ import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
@@ -33,7 +36,6 @@ import org.apache.kafka.common.message.LeaveGroupRequestData.MemberIdentity;
 import org.apache.kafka.common.message.LeaveGroupResponseData;
 import org.apache.kafka.common.message.ListGroupsRequestData;
 import org.apache.kafka.common.message.ListGroupsResponseData;
-import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.message.SyncGroupRequestData;
 import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
@@ -128,6 +130,8 @@ public final class GroupHandler {
 
     public CompletionStage<ApiMessage> list(Request request, Session session) {
         ListGroupsRequestData body = (ListGroupsRequestData) request.body();
+        Predicate<String> states = filter(body.statesFilter());
+        Predicate<String> types = filter(body.typesFilter());
         List<CompletableFuture<ListGroupsResponseData>> parts = new ArrayList<>();
         for (ShardHost host : coordinator.all()) {
             parts.add(host.read(
@@ -138,7 +142,7 @@ public final class GroupHandler {
                 Tasks.all(parts).thenApply(all -> {
                     ListGroupsResponseData reply = new ListGroupsResponseData();
                     all.forEach(part -> part.groups().stream()
-                            .filter(group -> wanted(group, body))
+                            .filter(group -> states.test(group.groupState()) && types.test(group.groupType()))
                             .forEach(reply.groups()::add));
                     return reply;
                 }),
@@ -146,13 +150,11 @@ public final class GroupHandler {
                         .setErrorCode(CoordinatorResponses.forListing(error).code()));
     }
 
-    private static boolean wanted(ListedGroup group, ListGroupsRequestData body) {
-        return contains(body.statesFilter(), group.groupState()) && contains(body.typesFilter(), group.groupType());
-    }
-
     /** Without regard to case; an empty filter lets everything through. */
-    private static boolean contains(List<String> filter, String value) {
-        return filter.isEmpty() || filter.stream().anyMatch(value::equalsIgnoreCase);
+    private static Predicate<String> filter(List<String> values) {
+        Set<String> wanted = new TreeSet<>(String.CASE_INSENSITIVE_ORDER);
+        wanted.addAll(values);
+        return value -> wanted.isEmpty() || wanted.contains(value);
     }
 
     public CompletionStage<ApiMessage> describe(Request request, Session session) {

@@ -25,6 +25,7 @@ import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.utils.internals.ImplicitLinkedHashCollection;
 
 /** A request on its way through a guard to its handler. */
 public record Call(Request request, Session session, Access access, ClusterImage image, Handler handler) {
@@ -101,11 +102,34 @@ public record Call(Request request, Session session, Access access, ClusterImage
     /** Removes the elements that have an error, and returns them. */
     static <T> List<Rejected<T>> reject(Collection<T> elements, Function<T, Errors> check) {
         List<Rejected<T>> rejected = new ArrayList<>();
-        elements.removeIf(element -> {
+        List<T> kept = new ArrayList<>(elements.size());
+        for (T element : elements) {
             Errors error = check.apply(element);
-            return error != Errors.NONE && rejected.add(new Rejected<>(element, error.code()));
-        });
+            if (error == Errors.NONE) {
+                kept.add(element);
+            } else {
+                rejected.add(new Rejected<>(element, error.code()));
+            }
+        }
+        if (!rejected.isEmpty()) {
+            replace(elements, kept);
+        }
         return rejected;
+    }
+
+    /** Each removal from one of Kafka's hash collections can take quadratic time, so the collection is filled again instead. */
+    private static <T> void replace(Collection<T> elements, List<T> kept) {
+        if (elements instanceof ImplicitLinkedHashCollection<?> hashed) {
+            hashed.clear(0);
+            for (T each : kept) {
+                ImplicitLinkedHashCollection.Element element = (ImplicitLinkedHashCollection.Element) each;
+                element.setPrev(ImplicitLinkedHashCollection.INVALID_INDEX);
+                element.setNext(ImplicitLinkedHashCollection.INVALID_INDEX);
+            }
+        } else {
+            elements.clear();
+        }
+        elements.addAll(kept);
     }
 
     static <T, R> List<R> map(Collection<T> elements, Function<T, R> mapper) {

@@ -6,6 +6,7 @@ import static org.apache.kafka.common.acl.AclOperation.DELETE;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE;
 import static org.apache.kafka.common.acl.AclOperation.READ;
 
+import io.kagami.broker.api.Repeats;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
@@ -96,6 +97,8 @@ final class OffsetGuards {
         }
         List<OffsetFetchRequestGroup> denied =
                 call.removeDenied(body.groups(), DESCRIBE, GROUP, OffsetFetchRequestGroup::groupId);
+        // The handler would drop the same entries, and its response is matched by position below.
+        body.setGroups(new Repeats().limit(body.groups(), OffsetFetchRequestGroup::groupId));
         List<List<Call.Rejected<OffsetFetchRequestTopics>>> rejected = Call.map(
                 body.groups(),
                 group -> group.topics() == null

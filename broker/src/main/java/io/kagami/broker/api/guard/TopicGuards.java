@@ -7,6 +7,7 @@ import static org.apache.kafka.common.acl.AclOperation.DELETE;
 import static org.apache.kafka.common.acl.AclOperation.DESCRIBE_CONFIGS;
 
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.broker.net.TopicRows;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
@@ -96,7 +97,12 @@ final class TopicGuards {
         }
         errors.removeIf(error -> !seen.add(Arrays.asList(error.name(), error.topicId())));
         return call.proceed(
-                DeleteTopicsResponseData.class, response -> response.responses().addAll(errors));
+                DeleteTopicsResponseData.class,
+                response -> response.setResponses(TopicRows.ofDeletions(Call.append(
+                                Call.map(response.responses(), DeletableTopicResult::duplicate),
+                                errors,
+                                error -> error))
+                        .responses()));
     }
 
     /** Whether a topic exists is revealed only with DESCRIBE. */

@@ -50,6 +50,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.EnumSet;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -412,7 +413,7 @@ public final class MirrorHandler {
         if (request.sourceClusterId() == null || request.topicIds().isEmpty()) {
             return CompletableFuture.completedFuture(List.of());
         }
-        Set<Uuid> ids = Set.copyOf(request.topicIds());
+        Set<Uuid> ids = new HashSet<>(request.topicIds());
         List<CompletableFuture<Remembered>> lookups = new ArrayList<>();
         for (TopicImage topic : cluster.image().topics().values()) {
             for (int p = 0; ids.contains(topic.id()) && p < topic.partitions(); p++) {

@@ -26,8 +26,10 @@ import io.kagami.protocol.MirrorMessages.ReadMirrorStatesRequest;
 import io.kagami.protocol.MirrorMessages.ReadMirrorStatesResponse;
 import io.kagami.protocol.MirrorMessages.StoredMirrorState;
 import io.kagami.protocol.MirrorMessages.WriteMirrorStatesRequest;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -68,10 +70,10 @@ public final class StateHandler {
 
     CompletionStage<ReadMirrorStatesResponse> read(ReadMirrorStatesRequest request) {
         requireMirror(request.mirror());
+        Set<Uuid> ids = new HashSet<>(request.topicIds());
         Stream<TopicImage> topics = cluster.image().topics().values().stream()
                 .filter(topic -> request.mirror().equals(topic.mirror()))
-                .filter(topic ->
-                        request.topicIds().isEmpty() || request.topicIds().contains(topic.id()));
+                .filter(topic -> ids.isEmpty() || ids.contains(topic.id()));
         return readAll(topics, (id, rows) -> Optional.ofNullable(rows.state())
                         .map(stored -> toWire(id.topicId(), id.partition(), stored)))
                 .thenApply(found -> new ReadMirrorStatesResponse((short) 0, null, found));
@@ -147,7 +149,7 @@ public final class StateHandler {
     CompletionStage<ReadMirrorOffsetsResponse> offsets(ReadMirrorOffsetsRequest request) {
         requireLoaded();
         return readAll(
-                        request.topicIds().stream().flatMap(id -> cluster.image().topic(id).stream()),
+                        request.topicIds().stream().distinct().flatMap(id -> cluster.image().topic(id).stream()),
                         (id, rows) -> Optional.ofNullable(request.sourceClusterId())
                                 .map(rows.positions()::get)
                                 .map(at -> MirrorHandler.position(id.topicId(), id.partition(), at)))

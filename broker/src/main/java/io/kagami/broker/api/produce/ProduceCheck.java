@@ -31,6 +31,9 @@ final class ProduceCheck {
     private static final int RECORD_ERRORS_MAX = 100;
     private static final int RECORD_ERRORS_SHOWN = 3;
 
+    /** The heap for each record and header of a batch that is being recompressed. */
+    private static final int OBJECT_BYTES = 160;
+
     /** A record that is at fault, by its place in the batch. */
     record RecordFault(int index, String message) {
         /** As clients of Apache Kafka read it in the message of a refused batch. */
@@ -79,14 +82,14 @@ final class ProduceCheck {
 
     private final String partition;
     private final TopicRules rules;
-    private final int inflatedBytesMax;
+    private final ProduceBudget budget;
     private final long nowMs;
 
     /** @param partition its name, for messages */
-    ProduceCheck(String partition, TopicRules rules, int inflatedBytesMax, long nowMs) {
+    ProduceCheck(String partition, TopicRules rules, ProduceBudget budget, long nowMs) {
         this.partition = partition;
         this.rules = rules;
-        this.inflatedBytesMax = inflatedBytesMax;
+        this.budget = budget;
         this.nowMs = nowMs;
     }
 
@@ -194,11 +197,17 @@ final class ProduceCheck {
     }
 
     private Verdict body(ByteBuffer records) {
+        if (!budget.admit(records.remaining())) {
+            return Verdict.refused(
+                    Errors.REQUEST_TIMED_OUT,
+                    "The earlier batches of this request decompress to too much. This batch was not written; send it again.");
+        }
         Reading reading = new Reading();
         BatchView batch;
         try {
             batch = RecordBatches.of(records).get(0);
-            batch.forEach(new BatchView.Budget(inflatedBytesMax, rules.recordBytesMax()), reading);
+            batch.forEach(
+                    new BatchView.Budget(budget.batchBytesMax(), rules.recordBytesMax(), reading::onInflated), reading);
         } catch (Stop stop) {
             return reading.verdict();
         } catch (MalformedRecords e) {
@@ -208,6 +217,11 @@ final class ProduceCheck {
             return reading.verdict();
         }
         boolean other = rules.codec().isPresent() && rules.codec().get() != batch.codec();
+        if (other && reading.recompressionBytes() > budget.batchBytesMax()) {
+            return Verdict.refused(
+                    Errors.MESSAGE_TOO_LARGE,
+                    "The broker's heap is too small to convert this batch to the topic's compression. Send smaller batches, or use that compression.");
+        }
         ByteBuffer wanted = other ? recompressed(batch) : records;
         int at = wanted.position();
         int size = wanted.remaining();
@@ -216,6 +230,9 @@ final class ProduceCheck {
                     Errors.MESSAGE_TOO_LARGE,
                     "The record batch has " + size + " bytes in the topic's compression, which exceeds the maximum"
                             + " configured value of " + rules.batchBytesMax());
+        }
+        if (other) {
+            budget.chargeHeap(size);
         }
         if (rules.logAppendTime()) {
             stamp(wanted, at, (short) (BatchHeader.attributes(wanted, at) | LOG_APPEND_TIME), nowMs);
@@ -237,7 +254,7 @@ final class ProduceCheck {
             builder.transactional();
         }
         batch.forEach(
-                inflatedBytesMax,
+                budget.batchBytesMax(),
                 record -> builder.append(record.timestamp(), record.key(), record.value(), record.headers()));
         return builder.build();
     }
@@ -248,6 +265,17 @@ final class ProduceCheck {
         private Errors error = Errors.INVALID_RECORD;
         private int index;
         private long largestTime = -1;
+        private long headers;
+        private long inflatedBytes;
+
+        private void onInflated(int bytes) {
+            inflatedBytes += bytes;
+            budget.chargeInflated(bytes);
+        }
+
+        private long recompressionBytes() {
+            return 2 * inflatedBytes + OBJECT_BYTES * (index + headers);
+        }
 
         @Override
         public void accept(RecordView record) {
@@ -262,6 +290,7 @@ final class ProduceCheck {
                         + ", " + (nowMs + rules.timestampAfterMaxMs()) + "]");
             }
             largestTime = Math.max(largestTime, record.timestamp());
+            headers += record.headers().size();
             index++;
         }
 
@@ -285,6 +314,7 @@ final class ProduceCheck {
 
         private void fault(String message) {
             faults.add(new RecordFault(index, message));
+            budget.chargeHeap(OBJECT_BYTES + 2 * message.length());
             if (faults.size() >= RECORD_ERRORS_MAX) {
                 throw new Stop();
             }

@@ -23,14 +23,15 @@ import java.nio.ByteBuffer;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.ApiException;
 import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -86,22 +87,25 @@ public final class ProduceHandler implements Handler {
         ProduceRequestData body = (ProduceRequestData) request.body();
         Errors whole = refusal(body);
         Client client = new Client(request.header().clientId(), session);
-        Set<Target> seen = new HashSet<>();
+        Call call = new Call(body, request.version(), client, new ProduceBudget(inflatedBytesMax));
+        Map<Object, Set<Integer>> seen = new HashMap<>();
         List<CompletableFuture<Void>> pending = new ArrayList<>();
         List<ForwardedWrites.Batch> forwarded = new ArrayList<>();
         ProduceResponseData response = new ProduceResponseData();
         for (TopicProduceData topic : body.topicData()) {
             TopicProduceResponse answers =
                     new TopicProduceResponse().setName(topic.name()).setTopicId(topic.topicId());
+            Set<Integer> indexes = seen.computeIfAbsent(
+                    request.version() >= TOPIC_IDS_FROM ? topic.topicId() : topic.name(), key -> new HashSet<>());
             for (PartitionProduceData data : topic.partitionData()) {
                 PartitionProduceResponse answer = new PartitionProduceResponse().setIndex(data.index());
                 answers.partitionResponses().add(answer);
                 if (whole != Errors.NONE) {
                     refuse(answer, whole, null);
-                } else if (!seen.add(new Target(topic.name(), topic.topicId(), data.index()))) {
+                } else if (!indexes.add(data.index())) {
                     refuse(answer, Errors.INVALID_REQUEST, "partition " + data.index() + " is named twice");
                 } else {
-                    pending.add(write(topic, data, body, request.version(), client, answer, forwarded));
+                    pending.add(write(topic, data, call, answer, forwarded));
                 }
             }
             if (!answers.partitionResponses().isEmpty()) {
@@ -115,7 +119,8 @@ public final class ProduceHandler implements Handler {
         return all.thenApply(done -> body.acks() == 0 ? silence(response) : response);
     }
 
-    private record Target(String topic, Uuid topicId, int partition) {}
+    /** What the batches of one request have in common. */
+    private record Call(ProduceRequestData body, short version, Client client, ProduceBudget budget) {}
 
     private static Errors refusal(ProduceRequestData body) {
         if (body.acks() < -1 || body.acks() > 1) {
@@ -143,12 +148,10 @@ public final class ProduceHandler implements Handler {
     private CompletableFuture<Void> write(
             TopicProduceData topic,
             PartitionProduceData data,
-            ProduceRequestData body,
-            short version,
-            Client client,
+            Call call,
             PartitionProduceResponse answer,
             List<ForwardedWrites.Batch> forwarded) {
-        boolean byId = version >= TOPIC_IDS_FROM;
+        boolean byId = call.version() >= TOPIC_IDS_FROM;
         Optional<Partition> found =
                 byId ? partitions.get(topic.topicId(), data.index()) : partitions.get(topic.name(), data.index());
         if (found.isEmpty()) {
@@ -170,13 +173,13 @@ public final class ProduceHandler implements Handler {
         ByteBuffer batch = RecordBatches.bytes(data.records());
         MirrorPartition route = forwards.routeOf(partition, batch, clock);
         if (route == null) {
-            return append(partition, batch, body, version, client, answer);
+            return append(partition, batch, call, answer);
         }
         Verdict refusal = transactional(batch)
                 ? Verdict.refused(
                         Errors.INVALID_REQUEST,
                         StatusCode.FORWARD_TRANSACTIONAL.of(partition.topic()).text())
-                : checker(partition).checkHeader(batch, version);
+                : checker(partition, call).checkHeader(batch, call.version());
         if (refusal != null) {
             refuse(answer, refusal);
             return CompletableFuture.completedFuture(null);
@@ -185,9 +188,7 @@ public final class ProduceHandler implements Handler {
         forwarded.add(new ForwardedWrites.Batch(
                 route,
                 batch,
-                result -> result.isPresent()
-                        ? relay(result.get(), answer)
-                        : append(partition, batch, body, version, client, answer),
+                result -> result.isPresent() ? relay(result.get(), answer) : append(partition, batch, call, answer),
                 done));
         return done;
     }
@@ -203,18 +204,14 @@ public final class ProduceHandler implements Handler {
         return CompletableFuture.completedFuture(null);
     }
 
-    private ProduceCheck checker(Partition partition) {
-        return new ProduceCheck(partition.toString(), partition.rules(), inflatedBytesMax, clock.millis());
+    private ProduceCheck checker(Partition partition, Call call) {
+        return new ProduceCheck(partition.toString(), partition.rules(), call.budget(), clock.millis());
     }
 
     private CompletableFuture<Void> append(
-            Partition partition,
-            ByteBuffer batch,
-            ProduceRequestData body,
-            short version,
-            Client client,
-            PartitionProduceResponse answer) {
-        Verdict verdict = checker(partition).check(batch, version);
+            Partition partition, ByteBuffer batch, Call call, PartitionProduceResponse answer) {
+        ProduceRequestData body = call.body();
+        Verdict verdict = checker(partition, call).check(batch, call.version());
         answer.setLogAppendTimeMs(verdict.appendTimeMs());
         if (!verdict.ok()) {
             refuse(answer, verdict);
@@ -235,7 +232,7 @@ public final class ProduceHandler implements Handler {
         int tenure = partition.tenure();
         // only the loop knows whether the partition is writable at that moment; it refuses with the reason
         CompletionStage<Appended> appending = transactional(verdict.batch())
-                ? transactions.append(partition, verdict.batch(), body.transactionalId(), version)
+                ? transactions.append(partition, verdict.batch(), body.transactionalId(), call.version())
                 : partition.append(verdict.batch());
         if (awaitsReplicas) {
             appending = appending.thenCompose(appended -> partition
@@ -245,7 +242,7 @@ public final class ProduceHandler implements Handler {
         return appending
                 .handle((appended, failure) -> {
                     if (failure != null && Causes.of(failure) instanceof ReadOnlyTopicException refused) {
-                        refusedWrites.record(partition.topic(), client, refused.getMessage());
+                        refusedWrites.record(partition.topic(), call.client(), refused.getMessage());
                     }
                     fill(answer, partition, appended, failure);
                     return (Void) null;

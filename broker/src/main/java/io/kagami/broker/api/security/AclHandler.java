@@ -39,15 +39,21 @@ final class AclHandler {
     private static final String UNKNOWN_CODE =
             "The resource type, pattern type, operation or permission type is not valid.";
 
+    /** The ACLs that the filters of one DeleteAcls request may be compared with. */
+    private static final long COMPARISONS_MAX = 10_000_000;
+
+    /** The response lists an ACL once for each filter that matches it. */
+    private static final int REPEATED_MATCHES_MAX = 10_000;
+
     private final SecurityWriter security;
 
     AclHandler(SecurityWriter security) {
         this.security = security;
     }
 
-    private static List<Acl> matching(AclTable acls, AclFilter filter) {
-        // kafka-acls deletes with one exact filter per ACL, which must not scan the table each time.
-        Optional<Acl> exact = filter.name() == null || filter.principal() == null || filter.host() == null
+    /** kafka-acls deletes with one exact filter per ACL, which must not scan the table each time. */
+    private static Optional<Acl> exact(AclFilter filter) {
+        return filter.name() == null || filter.principal() == null || filter.host() == null
                 ? Optional.empty()
                 : Acl.fromCodes(
                         filter.type(),
@@ -57,6 +63,10 @@ final class AclHandler {
                         filter.host(),
                         filter.operation().code(),
                         filter.permission().code());
+    }
+
+    private static List<Acl> matching(AclTable acls, AclFilter filter) {
+        Optional<Acl> exact = exact(filter);
         return exact.isPresent()
                 ? exact.stream().filter(acl -> !acls.owners(acl).isEmpty()).toList()
                 : acls.stream().filter(filter::matches).sorted().toList();
@@ -95,16 +105,25 @@ final class AclHandler {
         AclTable acls = security.state().acls();
         DeleteAclsResponseData response = new DeleteAclsResponseData();
         Map<Acl, DeleteAclsMatchingAcl> matched = new LinkedHashMap<>();
+        long size = acls.stream().count();
+        long comparisons = 0;
+        long matches = 0;
         for (DeleteAclsFilter each : ((DeleteAclsRequestData) request.body()).filters()) {
             AclFilter filter = AclFilter.of(each);
             DeleteAclsFilterResult result = new DeleteAclsFilterResult();
-            response.filterResults()
-                    .add(
-                            filter.hasUnknownCode()
-                                    ? result.setErrorCode(INVALID).setErrorMessage(UNKNOWN_CODE)
-                                    : result.setMatchingAcls(matching(acls, filter).stream()
-                                            .map(acl -> matched.computeIfAbsent(acl, AclMessages::deleted))
-                                            .toList()));
+            response.filterResults().add(result);
+            if (filter.hasUnknownCode()) {
+                result.setErrorCode(INVALID).setErrorMessage(UNKNOWN_CODE);
+            } else if (comparisons > COMPARISONS_MAX || matches - matched.size() > REPEATED_MATCHES_MAX) {
+                result.setErrorCode(INVALID)
+                        .setErrorMessage("The request has too many broad filters. Send this one in another request.");
+            } else {
+                result.setMatchingAcls(matching(acls, filter).stream()
+                        .map(acl -> matched.computeIfAbsent(acl, AclMessages::deleted))
+                        .toList());
+                comparisons += exact(filter).isPresent() ? 1 : size;
+                matches += result.matchingAcls().size();
+            }
         }
         return commit(session, List.of(), List.copyOf(matched.keySet())).thenApply(outcome -> {
             response.filterResults().stream()

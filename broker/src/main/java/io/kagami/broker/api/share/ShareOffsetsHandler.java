@@ -119,9 +119,10 @@ final class ShareOffsetsHandler {
                             .computeIfAbsent(at.topic(), topic -> new ArrayList<>())
                             .add(at.partition()));
         } else {
+            Repeats repeats = new Repeats();
             wanted.topics().forEach(topic -> partitions
                     .computeIfAbsent(topic.topicName(), name -> new ArrayList<>())
-                    .addAll(topic.partitions()));
+                    .addAll(repeats.limit(topic.topicName(), topic.partitions(), index -> index)));
         }
         return partitions;
     }

@@ -11,7 +11,6 @@ import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.protocol.Request;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
@@ -54,19 +53,22 @@ final class ShareStateHandler {
     CompletionStage<ApiMessage> read(Request request, Session session) {
         ReadShareGroupStateRequestData body = (ReadShareGroupStateRequestData) request.body();
         Repeats repeats = new Repeats();
-        return states.read(body.groupId()).thenApply(stored -> new ReadShareGroupStateResponseData()
-                .setResults(body.topics().stream()
-                        .map(topic -> new ReadStateResult()
-                                .setTopicId(topic.topicId())
-                                .setPartitions(repeats
-                                        .limit(
-                                                topic.partitions(),
-                                                partition -> List.of(topic.topicId(), partition.partition()))
-                                        .stream()
-                                        .map(partition -> read(stored, at(topic.topicId(), partition.partition()))
-                                                .setPartition(partition.partition()))
-                                        .toList()))
-                        .toList()));
+        return states.read(body.groupId())
+                .thenApply(stored -> new ReadShareGroupStateResponseData()
+                        .setResults(body.topics().stream()
+                                .map(topic -> new ReadStateResult()
+                                        .setTopicId(topic.topicId())
+                                        .setPartitions(repeats
+                                                .limit(
+                                                        topic.topicId(),
+                                                        topic.partitions(),
+                                                        partition -> partition.partition())
+                                                .stream()
+                                                .map(partition -> read(
+                                                                stored, at(topic.topicId(), partition.partition()))
+                                                        .setPartition(partition.partition()))
+                                                .toList()))
+                                .toList()));
     }
 
     private static ReadShareGroupStateResponseData.PartitionResult read(Result stored, At at) {

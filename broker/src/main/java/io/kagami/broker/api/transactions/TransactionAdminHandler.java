@@ -176,7 +176,7 @@ public final class TransactionAdminHandler {
             TopicResponse row = new TopicResponse().setName(topic.name());
             reply.topics().add(row);
             Optional<String> invalid = whyInvalid(topic.name());
-            for (int number : repeats.limit(topic.partitionIndexes(), each -> List.of(topic.name(), each))) {
+            for (int number : repeats.limit(topic.name(), topic.partitionIndexes(), each -> each)) {
                 PartitionResponse answer = new PartitionResponse().setPartitionIndex(number);
                 row.partitions().add(answer);
                 if (invalid.isPresent()) {

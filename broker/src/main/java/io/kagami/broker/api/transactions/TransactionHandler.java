@@ -20,12 +20,14 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongFunction;
@@ -188,15 +190,17 @@ public final class TransactionHandler {
             boolean verifyOnly,
             short version,
             boolean knowsFenced) {
-        Map<TopicPartition, Errors> refused = new HashMap<>();
+        Map<TopicPartition, Errors> refused =
+                new TreeMap<>(Comparator.comparingInt(TopicPartition::partition).thenComparing(TopicPartition::topic));
         Set<TopicPartition> all = new HashSet<>();
         for (AddPartitionsToTxnTopic topic : topics) {
             for (int number : topic.partitions()) {
                 TopicPartition at = new TopicPartition(topic.name(), number);
-                all.add(at);
                 Errors error = mayWrite(at);
                 if (error != Errors.NONE) {
                     refused.put(at, error);
+                } else {
+                    all.add(at);
                 }
             }
         }

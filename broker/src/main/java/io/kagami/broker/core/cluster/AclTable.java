@@ -41,13 +41,13 @@ public final class AclTable {
      */
     public record Matches(boolean resourceHasAcls, List<Acl> acls) {}
 
-    private final ChunkedMap<Key, Map<Acl, Set<String>>> entries;
+    private final ChunkedMap<Key, ChunkedMap<Acl, Set<String>>> entries;
     private final ChunkedMap<Resource, Integer> counts;
     /** Includes the length of every prefix, so that a lookup tries only those. */
     private final BitSet prefixLengths;
 
     private AclTable(
-            ChunkedMap<Key, Map<Acl, Set<String>>> entries,
+            ChunkedMap<Key, ChunkedMap<Acl, Set<String>>> entries,
             ChunkedMap<Resource, Integer> counts,
             BitSet prefixLengths) {
         this.entries = entries;
@@ -61,7 +61,7 @@ public final class AclTable {
 
     /** Empty if the ACL does not exist. */
     public Set<String> owners(Acl acl) {
-        return entries.getOrDefault(Key.of(acl), Map.of()).getOrDefault(acl, Set.of());
+        return entries.getOrDefault(Key.of(acl), ChunkedMap.empty()).getOrDefault(acl, Set.of());
     }
 
     /** A copy. */
@@ -92,9 +92,10 @@ public final class AclTable {
         if (!counts.containsKey(resource)) {
             return false;
         }
-        acls.addAll(entries.getOrDefault(new Key(resource, principal), Map.of()).keySet());
-        acls.addAll(
-                entries.getOrDefault(new Key(resource, Acl.ANY_USER), Map.of()).keySet());
+        acls.addAll(entries.getOrDefault(new Key(resource, principal), ChunkedMap.empty())
+                .keySet());
+        acls.addAll(entries.getOrDefault(new Key(resource, Acl.ANY_USER), ChunkedMap.empty())
+                .keySet());
         return true;
     }
 
@@ -125,9 +126,9 @@ public final class AclTable {
 
     AclTable withOwners(Acl acl, Collection<String> owners) {
         Key key = Key.of(acl);
-        Map<Acl, Set<String>> acls = new HashMap<>(entries.getOrDefault(key, Map.of()));
+        ChunkedMap<Acl, Set<String>> acls = entries.getOrDefault(key, ChunkedMap.empty());
         int others = counts.getOrDefault(key.resource(), 0) - acls.size();
-        acls.compute(acl, (same, previous) -> owners.isEmpty() ? null : Set.copyOf(owners));
+        acls = owners.isEmpty() ? acls.without(acl) : acls.with(acl, Set.copyOf(owners));
         int count = others + acls.size();
         BitSet lengths = prefixLengths;
         if (acl.isPrefixed() && !lengths.get(acl.name().length())) {
@@ -135,7 +136,7 @@ public final class AclTable {
             lengths.set(acl.name().length());
         }
         return new AclTable(
-                acls.isEmpty() ? entries.without(key) : entries.with(key, Map.copyOf(acls)),
+                acls.isEmpty() ? entries.without(key) : entries.with(key, acls),
                 count == 0 ? counts.without(key.resource()) : counts.with(key.resource(), count),
                 lengths);
     }

@@ -361,9 +361,13 @@ final class OffsetRules {
         if (error != Errors.NONE) {
             return out.reply(token, reply.setErrorCode(error.code())).build();
         }
+        Set<String> consumed = modern != null
+                ? modern.consumedTopics()
+                : group.members().isEmpty() || !ClassicGroup.CONSUMER_TYPE.equals(group.protocolType())
+                        ? Set.of()
+                        : group.subscribedTopics();
         for (OffsetDeleteRequestTopic topic : request.topics()) {
-            boolean inUse =
-                    modern != null ? modern.consumedTopics().contains(topic.name()) : group.subscribes(topic.name());
+            boolean inUse = consumed == null || consumed.contains(topic.name());
             OffsetDeleteResponseTopic row = new OffsetDeleteResponseTopic().setName(topic.name());
             for (OffsetDeleteRequestPartition partition : topic.partitions()) {
                 Errors own = inUse ? Errors.GROUP_SUBSCRIBED_TO_TOPIC : Errors.NONE;

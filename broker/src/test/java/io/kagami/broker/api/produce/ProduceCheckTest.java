@@ -9,8 +9,10 @@ import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.records.RecordBatches;
+import io.kagami.protocol.records.RecordHeader;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -51,7 +53,7 @@ class ProduceCheckTest {
     }
 
     private static Verdict check(ByteBuffer batch, TopicRules rules, int version) {
-        return new ProduceCheck("t-0", rules, BUDGET, NOW).check(batch, (short) version);
+        return new ProduceCheck("t-0", rules, new ProduceBudget(BUDGET), NOW).check(batch, (short) version);
     }
 
     private static TopicRules rules(String key, String value) {
@@ -72,6 +74,35 @@ class ProduceCheckTest {
         assertThat(check(batch, TopicRules.DEFAULT, V9).error()).isEqualTo(Errors.NONE);
         assertThat(batch).isEqualTo(before);
         assertThat(batch.position()).isZero();
+    }
+
+    @Test
+    void theBatchesOfARequestShareWhatTheyMayDecompressTo() {
+        ByteBuffer zeros = new BatchBuilder(Codec.ZSTD)
+                .append(NOW, null, new byte[BUDGET * 3 / 4])
+                .build();
+        ProduceCheck request = new ProduceCheck("t-0", TopicRules.DEFAULT, new ProduceBudget(BUDGET), NOW);
+
+        assertThat(Stream.of(zeros, zeros, zeros)
+                        .map(batch -> request.check(batch, V9).error()))
+                .containsExactly(Errors.NONE, Errors.NONE, Errors.REQUEST_TIMED_OUT);
+    }
+
+    @Test
+    void headersThatWouldFillTheHeapAreRefused() {
+        ByteBuffer batch = new BatchBuilder(Codec.ZSTD)
+                .append(NOW, null, null, Collections.nCopies(200_000, new RecordHeader("", null)))
+                .build();
+
+        assertThat(check(batch, TopicRules.DEFAULT, V9).error()).isEqualTo(Errors.INVALID_RECORD);
+    }
+
+    @Test
+    void aBatchWhoseRecompressionWouldFillTheHeapIsRefused() {
+        ByteBuffer batch = batch(Codec.ZSTD, 10_000);
+
+        assertThat(check(batch, rules("compression.type", "zstd"), V9).error()).isEqualTo(Errors.NONE);
+        assertThat(check(batch, rules("compression.type", "lz4"), V9).error()).isEqualTo(Errors.MESSAGE_TOO_LARGE);
     }
 
     static Stream<Arguments> faults() {
