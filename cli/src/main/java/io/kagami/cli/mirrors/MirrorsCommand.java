@@ -150,12 +150,13 @@ public final class MirrorsCommand implements Callable<Integer> {
                 CommandLine subcommand = mirrors.subcommands().get(name);
                 if (subcommand != null) {
                     String summary = subcommand.getCommandSpec().usageMessage().description()[0];
-                    String layout = switch (name) {
- case "pause" -> "%-8s%-11s%s";
- case "resume" -> "%s  |  %s  %s%n";
- default -> "%-8s%-11s%s%n";
-};
-text.append(layout.formatted(heading, name, summary.replaceFirst("\\.$", "")));
+                    String layout =
+                            switch (name) {
+                                case "pause" -> "%-8s%-11s%s";
+                                case "resume" -> "%s  |  %s  %s%n";
+                                default -> "%-8s%-11s%s%n";
+                            };
+                    text.append(layout.formatted(heading, name, summary.replaceFirst("\\.$", "")));
                     heading = "";
                 }
             }

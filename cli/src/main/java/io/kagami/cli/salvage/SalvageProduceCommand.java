@@ -228,10 +228,11 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                             .orElseThrow(),
                     screen::printError);
             String target = metadata.clusterId() + "/" + known.topicId() + "/" + writer;
+            // The journal is hidden, so that DIRECTORY/* still names only salvage files.
             this.journalFile = job.records()
                     .file()
                     .toAbsolutePath()
-                    .resolveSibling("produced-" + UUID.nameUUIDFromBytes(target.getBytes(StandardCharsets.UTF_8)));
+                    .resolveSibling(".produced-" + UUID.nameUUIDFromBytes(target.getBytes(StandardCharsets.UTF_8)));
         }
 
         void run() {

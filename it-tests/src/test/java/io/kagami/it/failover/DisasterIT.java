@@ -400,7 +400,9 @@ class DisasterIT {
 
     private static List<Path> salvaged(KagamiProcess old, int partition) {
         try (Stream<Path> files = Files.list(old.data().resolve("salvage").resolve(TOPIC + "-" + partition))) {
-            return files.sorted().toList();
+            return files.filter(file -> file.toString().endsWith(".batches"))
+                    .sorted()
+                    .toList();
         } catch (java.io.IOException e) {
             throw new java.io.UncheckedIOException(e);
         }

@@ -113,7 +113,7 @@ class SplitBrainIT {
     private void assertReported(int offsets) {
         awaitMetric(offsets);
         String count = TOPIC + " (" + offsets + ")";
-        assertThat(follow("mirrors describe").out()).contains(count);
+        assertThat(follow("mirrors describe").err()).contains(count);
         Eventually.succeeds(
                 SOON, () -> assertThat(cluster.node(3).http("/").body()).contains(count));
     }
@@ -145,7 +145,7 @@ class SplitBrainIT {
 
     /** Leaves the journal as a command does that is killed before its last response. */
     private static void loseLastOutcome(Path directory) throws IOException {
-        try (DirectoryStream<Path> journals = Files.newDirectoryStream(directory, "produced-*");
+        try (DirectoryStream<Path> journals = Files.newDirectoryStream(directory, ".produced-*");
                 FileChannel journal = FileChannel.open(journals.iterator().next(), StandardOpenOption.WRITE)) {
             journal.truncate(journal.size() - 2 * Integer.BYTES);
         }
