@@ -27,8 +27,8 @@ public final class Seeds {
 
     public static LongStream range(int countByDefault) {
         long from = Long.getLong("seed", Long.getLong("seeds.from", 1));
-        return LongStream.range(
-                from, from + (System.getProperty("seed") != null ? 1 : Integer.getInteger("seeds", countByDefault)));
+        return LongStream.iterate(from, seed -> seed + Long.getLong("seeds.step", 1))
+                .limit(System.getProperty("seed") != null ? 1 : Integer.getInteger("seeds", countByDefault));
     }
 
     /** The quick tier's share of a swarm whose test is in the full tier. Chosen seeds are left to that test. */

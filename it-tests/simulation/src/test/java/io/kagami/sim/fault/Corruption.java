@@ -1,8 +1,11 @@
 package io.kagami.sim.fault;
 
 import io.kagami.broker.repair.Repairs;
+import io.kagami.sim.disk.Decay;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
+import io.kagami.sim.world.NodeFiles;
+import io.kagami.sim.world.NodeFiles.Located;
 import io.kagami.sim.world.Violation;
 import io.kagami.sim.world.World;
 import java.util.Collections;
@@ -10,7 +13,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.RecordBatch;
 
 /** Corrupts the files of one node at a time, and checks what scrubs make of it. The node uses the fault budget until it has been scrubbed and repaired. */
 public final class Corruption {
@@ -27,6 +34,9 @@ public final class Corruption {
     private final Set<String> damagedKinds = new HashSet<>();
     /** The lost ranges of which retention had deleted all other copies. */
     private final Set<List<?>> expired = new HashSet<>();
+
+    /** The partitions in which a batch was damaged on every replica. */
+    private final Set<TopicPartition> withoutCopy = new HashSet<>();
 
     private Scrubs scrubs;
     private int strikes;
@@ -74,7 +84,15 @@ public final class Corruption {
                         .filter(each -> !each.range().isPending() && isDeletedElsewhere(node, each))
                         .forEach(each -> expired.add(List.of(
                                 each.topicId(), each.partition(), each.range().endOffset())));
-                Violation.require(totals.lostRanges() <= expired.size(), Invariant.REPAIR, report);
+                Violation.require(
+                        totals.lostRanges() <= expired.size()
+                                || (!withoutCopy.isEmpty()
+                                        && damage.stream()
+                                                .allMatch(each -> each.range().isPending()
+                                                        || withoutCopy.contains(
+                                                                new TopicPartition(each.topic(), each.partition())))),
+                        Invariant.REPAIR,
+                        report);
             }
         }
         world.scheduler().after(WATCH_MS, this::watch);
@@ -111,6 +129,51 @@ public final class Corruption {
         if (!faults.ending() && faults.random.nextBoolean()) {
             tryToHeal();
         }
+    }
+
+    /**
+     * Flips a bit of one batch on every node and runs a scrub, so that only a mirror's source can repair it. This exceeds the budget. It does
+     * nothing unless the cluster is healthy.
+     */
+    public void strikeAllReplicas(TopicPartition partition, Consumer<RecordBatch> damaged) {
+        List<Located> batches = NodeFiles.batches(faults.anyNode(), partition).stream()
+                .filter(each -> !each.batch().isControlBatch() && each.batch().countOrNull() > 0)
+                .toList();
+        if (batches.isEmpty()
+                || !Health.recovered(world)
+                || !scrubAll()
+                || !world.nodes().stream().allMatch(this::checkpoint)) {
+            return;
+        }
+        RecordBatch chosen = faults.pick(batches).batch();
+        withoutCopy.add(partition);
+        for (Node node : world.nodes()) {
+            for (Located each : NodeFiles.batches(node, partition)) {
+                if (each.batch().baseOffset() == chosen.baseOffset()
+                        && each.batch().maxTimestamp() == chosen.maxTimestamp()) {
+                    faults.note(
+                            node + " has a bit flipped in the batch at " + chosen.baseOffset() + " of " + each.file());
+                    victims.add(node);
+                    node.setFreshDamage(true);
+                    damaged.accept(each.batch());
+                    Decay.flip(each.file(), each.endPosition() - 2, 0);
+                }
+            }
+        }
+        scrubAll();
+    }
+
+    /** After a crash, no log can tell damage above its stored recovery point from a torn write. */
+    private boolean checkpoint(Node node) {
+        if (!node.ready()) {
+            return false;
+        }
+        CompletableFuture<?> written = node.checkpoint();
+        return world.scheduler().awaitUntil(SCRUB_MS, written::isDone) && !written.isCompletedExceptionally();
+    }
+
+    private boolean scrubAll() {
+        return world.nodes().stream().allMatch(node -> scrubs().attempt(node, SCRUB_MS));
     }
 
     private void corruptRunning(Node node) {

@@ -78,7 +78,16 @@ class LifecycleMutantsTest extends MutantSuite {
                     edit("mirror/coordinator/cut/core/CutTracker", "&& hasInput(commit)", "")),
             cutMutant(
                     "a failover to the cut appends no COMMIT",
-                    edit("mirror/leader/CutSteps", "cut.committed().isEmpty()", "true")));
+                    edit("mirror/leader/CutSteps", "cut.committed().isEmpty()", "true")),
+            lastCopyMutant(
+                    "a repair adopts the source's compaction",
+                    edit("log/LogRepair", "donor.mayAdoptCompaction(chunk, log.view().endOffset())", "true")),
+            lastCopyMutant(
+                    "a restore accepts the source's held configs",
+                    edit("mirror/sync/FailoverChanges", "configs.restore(topics);", "configs.accept(topics);")),
+            lastCopyMutant(
+                    "the source's change to compaction is not held",
+                    edit("mirror/core/config/ConfigRules", "starts(COMPACT)", "false")));
 
     LifecycleMutantsTest() {
         super(ALL);
@@ -89,6 +98,14 @@ class LifecycleMutantsTest extends MutantSuite {
                 name,
                 Set.of(expected),
                 seed -> LifecycleSwarm.run(seed, outcome -> {}, new CutTally()),
+                List.of(edits));
+    }
+
+    private static Mutant lastCopyMutant(String name, Mutant.Edit... edits) {
+        return new Mutant(
+                name,
+                Set.of(Invariant.LAST_COPY),
+                seed -> LifecycleSwarm.runMistakes(seed, fate -> {}),
                 List.of(edits));
     }
 

@@ -2,6 +2,7 @@ package io.kagami.sim.lifecycle;
 
 import io.kagami.sim.cut.CutAudit;
 import io.kagami.sim.cut.Pipelines;
+import io.kagami.sim.fault.Fault;
 import io.kagami.sim.fault.Faults;
 import io.kagami.sim.fault.Health;
 import io.kagami.sim.mirror.Operator;
@@ -12,6 +13,7 @@ import io.kagami.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
@@ -28,6 +30,7 @@ final class LifecycleSwarm {
     private static final int FAULTS_MS = 30_000;
 
     private static final int BRIEF_STEPS = 4;
+    private static final int MISTAKE_STEPS = 20;
 
     /** Discovery and the syncs have followed the last command by then. */
     private static final long SETTLE_MS = 2_500;
@@ -78,6 +81,41 @@ final class LifecycleSwarm {
     /** A short seed with the pipelines, which leads straight to a failover of the whole mirror. */
     static long runBrief(long seed, CutTally tally) {
         return run(seed, true, outcome -> {}, tally);
+    }
+
+    /** A short seed in which only the topics of the {@link Mistakes} are used. */
+    static long runMistakes(long seed, Consumer<LastCopyAudit.Fate> fates) {
+        return World.run(seed, simulated -> {
+            Mix mix = Mix.drawMistakes(seed, simulated.scheduler().newRandom());
+            simulated.describe(mix.toString());
+            new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), true).runMistakes(fates);
+        });
+    }
+
+    private void runMistakes(Consumer<LastCopyAudit.Fate> fates) {
+        boolean corrupts = mix.faults().contains(Fault.CORRUPTION);
+        Mistakes mistakes = new Mistakes(world, commands, faults, !corrupts, fates);
+        world.mirror.startMirror();
+        mistakes.awaitTopics();
+        world.mirror.run(SETTLE_MS);
+        int faultsFrom = random.nextInt(MISTAKE_STEPS);
+        for (int step = 0; step < MISTAKE_STEPS; step++) {
+            if (step == faultsFrom) {
+                startFaults(FAULTS_MS / 4);
+            }
+            world.mirror.run(random.nextInt(STEP_MS_MAX));
+            startSourceFault();
+            evictFiles();
+            mistakes.step();
+        }
+        mistakes.end();
+        sourceFaults.end();
+        awaitEndOfFaults();
+        commands.awaitIdle();
+        if (corrupts) {
+            faults.corruption().finish();
+        }
+        mistakes.check();
     }
 
     private static long run(long seed, boolean brief, Consumer<Outcome> outcomes, CutTally tally) {
@@ -158,8 +196,12 @@ final class LifecycleSwarm {
     }
 
     private void run() {
+        Optional<Mistakes> mistakes = mix.mistakes()
+                ? Optional.of(new Mistakes(world, commands, faults, false, fate -> {}))
+                : Optional.empty();
         startApplications();
         world.mirror.startMirror();
+        mistakes.ifPresent(Mistakes::awaitTopics);
         if (mix.throttled()) {
             Operator.ok(world.mirror.operator.alter(Commands.THROTTLE, "300"));
         }
@@ -167,10 +209,12 @@ final class LifecycleSwarm {
         int faultsFrom = random.nextInt(STEPS * 2 / 3);
         for (int step = 0; step < STEPS; step++) {
             if (step == faultsFrom) {
-                startFaults();
+                startFaults(FAULTS_MS);
             }
             step();
+            mistakes.ifPresent(Mistakes::step);
         }
+        mistakes.ifPresent(Mistakes::end);
         awaitEndOfFaults();
         liftThrottle();
         commands.awaitIdle();
@@ -189,6 +233,7 @@ final class LifecycleSwarm {
                             : Remedies.Goal.WRITABLE);
         }
         faults.corruption().audit();
+        mistakes.ifPresent(Mistakes::check);
     }
 
     private void startApplications() {
@@ -208,11 +253,11 @@ final class LifecycleSwarm {
         }
     }
 
-    private void startFaults() {
+    private void startFaults(long durationMs) {
         faultsRun = true;
         world.source.env.after(0, () -> {
             world.simulated.nodes().forEach(node -> node.metadata().slow(mix.metadataFlushMs()));
-            faults.run(FAULTS_MS);
+            faults.run(durationMs);
             faults.end();
             faults.corruption().heal();
             faultsRun = false;
@@ -221,9 +266,7 @@ final class LifecycleSwarm {
 
     private void step() {
         world.mirror.run(random.nextInt(STEP_MS_MAX));
-        if ((faultsRun || brief) && !mix.sourceFaults().isEmpty() && random.nextInt(3) == 0) {
-            sourceFaults.start(Mix.pick(random, mix.sourceFaults()));
-        }
+        startSourceFault();
         evictFiles();
         Order order = draw();
         if (brief) {
@@ -237,6 +280,12 @@ final class LifecycleSwarm {
                 commands.start(draw());
             }
             world.simulated.scheduler().awaitUntil(random.nextInt(RESPONSE_MS_MAX), commands::areIdle);
+        }
+    }
+
+    private void startSourceFault() {
+        if ((faultsRun || brief) && !mix.sourceFaults().isEmpty() && random.nextInt(3) == 0) {
+            sourceFaults.start(Mix.pick(random, mix.sourceFaults()));
         }
     }
 

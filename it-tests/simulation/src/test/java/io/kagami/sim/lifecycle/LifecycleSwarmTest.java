@@ -12,6 +12,7 @@ class LifecycleSwarmTest {
     static final int SEEDS = 12;
     private static final int SEEDS_MAX = 50;
     private static final int BRIEF_SEEDS = 10;
+    private static final int MISTAKE_SEEDS = 6;
 
     @Test
     void applicationsGetWhatTheyWereToldWhateverTheOperatorDoes() {
@@ -21,6 +22,11 @@ class LifecycleSwarmTest {
         } finally {
             System.out.println(tally);
         }
+    }
+
+    @Test
+    void mistakesOnTheSourceDestroyNoLastCopy() {
+        Seeds.explore(MISTAKE_SEEDS, SEEDS_MAX, LastCopyAudit.Fate.class, LifecycleSwarm::runMistakes);
     }
 
     @Test

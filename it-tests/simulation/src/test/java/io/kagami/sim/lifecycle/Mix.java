@@ -29,6 +29,7 @@ import java.util.stream.Stream;
  * @param keepsCut whether the mirror begins with {@code failover.consistent=true}
  * @param pipelines null without them
  * @param copiesAcknowledgements whether the mirror has {@code groups.share.acknowledgements=true}
+ * @param mistakes whether the mirror has the topics of the {@link Mistakes} too
  */
 record Mix(
         int nodes,
@@ -45,7 +46,8 @@ record Mix(
         int segmentMs,
         boolean keepsCut,
         PipelineMix pipelines,
-        boolean copiesAcknowledgements) {
+        boolean copiesAcknowledgements,
+        boolean mistakes) {
 
     /** What a brief seed does before its failover. Some of these commands cost the cut. */
     private static final List<Command> BRIEF = List.of(
@@ -89,7 +91,8 @@ record Mix(
                 pick(random, List.of(3_000, 600_000)),
                 hasPipelines || random.nextInt(3) == 0,
                 hasPipelines ? PipelineMix.draw(random, 4) : null,
-                random.nextBoolean());
+                random.nextBoolean(),
+                !hasPipelines && seed % 8 == 0);
     }
 
     /** For a seed that spends its time before and during a failover of the whole mirror. */
@@ -114,7 +117,35 @@ record Mix(
                 pick(random, List.of(3_000, 600_000)),
                 true,
                 PipelineMix.draw(random, 1),
-                random.nextBoolean());
+                random.nextBoolean(),
+                false);
+    }
+
+    /** For a seed that spends its time on the source's mistakes. */
+    static Mix drawMistakes(long seed, RandomGenerator random) {
+        int nodes = seed % 3 == 0 ? 3 : 1;
+        Set<Fault> faults = EnumSet.noneOf(Fault.class);
+        if (random.nextInt(3) > 0) {
+            faults.addAll(Fault.draw(random));
+            faults.addAll(nodes == 1 ? Set.of() : Corruption.faultsOf(seed));
+        }
+        return new Mix(
+                nodes,
+                nodes == 1 ? 1 : pick(random, List.of(1, 2)),
+                List.of(),
+                faults,
+                some(random, SourceFaults.Kind.values()),
+                0,
+                0,
+                false,
+                false,
+                Set.copyOf(some(random, Threshold.values())),
+                random.nextBoolean(),
+                600_000,
+                random.nextInt(5) == 0,
+                null,
+                false,
+                true);
     }
 
     static <T> T pick(RandomGenerator random, List<T> choices) {
@@ -141,7 +172,7 @@ record Mix(
         if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
             settings.putAll(Corruption.SETTINGS);
         }
-        if (pipelines != null) {
+        if (pipelines != null || mistakes) {
             settings.putAll(Pipelines.SETTINGS);
         }
         return settings;

@@ -88,6 +88,14 @@ public final class Auditor {
         waived.add(invariant);
     }
 
+    /** Waives the checks of one topic's logs only. */
+    public void waive(String topic, Invariant invariant) {
+        TopicImage found = image.topics().get(topic);
+        for (int number = 0; number < found.partitions(); number++) {
+            partition(found, number).waived.add(invariant);
+        }
+    }
+
     /** Sets how long an append may still land after the state or the metadata has changed. Pauses and hung disks prolong it. */
     public void allowInFlight(long ms) {
         inFlightMs = ms;
@@ -146,6 +154,11 @@ public final class Auditor {
     /** The end of the last batch that consumers could read, if it is one of the source's; otherwise 0. */
     public long copiedEnd(TopicImage topic, int partition) {
         return partition(topic, partition).copiedEnd();
+    }
+
+    /** The batches that consumers could read, and that were not truncated since. */
+    public List<ReplicaLog.Stored> visible(TopicImage topic, int partition) {
+        return partition(topic, partition).visible();
     }
 
     PartitionAudit partition(TopicImage topic, int partition) {

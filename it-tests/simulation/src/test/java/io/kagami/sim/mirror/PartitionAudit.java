@@ -15,6 +15,7 @@ import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.sim.mirror.Auditor.Sighting;
 import io.kagami.sim.mirror.ReplicaLog.Stored;
 import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.SourceLog.Batch;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.MachineProcess;
@@ -47,6 +48,8 @@ final class PartitionAudit {
 
     private static final Set<Permit> TRUNCATING =
             EnumSet.of(Permit.TRUNCATE_LOCAL, Permit.FROM_SCRATCH, Permit.RECOPY, Permit.RESTORE);
+
+    final Set<Invariant> waived = EnumSet.noneOf(Invariant.class);
 
     private final Auditor auditor;
     private final Source source;
@@ -95,6 +98,10 @@ final class PartitionAudit {
     /** The log of the last leader, or null. */
     ReplicaLog leader() {
         return leader;
+    }
+
+    List<Stored> visible() {
+        return List.copyOf(visible.values());
     }
 
     long copiedEnd() {
@@ -367,7 +374,7 @@ final class PartitionAudit {
                                     Math.max(leaderStart, log.start()),
                                     gone.get(0).base()));
                     if (!isBeyondCut(gone.get(0).base())) {
-                        checkRewound(log, gone.get(0).base());
+                        checkRewound(log, gone);
                     }
                 }
             }
@@ -446,15 +453,33 @@ final class PartitionAudit {
     }
 
     /** No synced offset may point into the truncated tail. A log that is copied anew gets the same offsets again. */
-    private void checkRewound(ReplicaLog log, long from) {
+    private void checkRewound(ReplicaLog log, List<Stored> gone) {
+        long from = gone.get(0).base();
+        long validEnd = Math.max(log.end(), recopiedEnd(gone));
         if (log.hasBatchBelow(from)) {
             auditor.stores()
                     .offsets(topic.name(), number)
                     .forEach((group, commit) -> require(
-                            commit.offset() <= log.end() || !commit.metadata().equals("of " + group),
+                            commit.offset() <= validEnd || !commit.metadata().equals("of " + group),
                             Invariant.SYNCED_OFFSETS,
                             () -> "is truncated to " + from + ", and " + group + " keeps " + commit));
         }
+    }
+
+    /** A restore copies a compacted log anew only above its held records. Returns the end of the batches that it gets again, or 0. */
+    private long recopiedEnd(List<Stored> gone) {
+        if (!compacted() || !topic.permits().contains(Permit.RESTORE)) {
+            return 0;
+        }
+        List<SourceLog> logs = source.origins(topic.name(), topic.sourceTopicId(), number);
+        return gone.stream()
+                .map(this::origin)
+                .takeWhile(batch -> batch != null
+                        && (batch.removed()
+                                || logs.stream().anyMatch(log -> batch.same(log.history.get(batch.base())))))
+                .mapToLong(Batch::next)
+                .max()
+                .orElse(0);
     }
 
     private void checkReleased(Sighting now, PartitionState state) {
@@ -549,6 +574,9 @@ final class PartitionAudit {
     }
 
     private void require(boolean holds, Invariant invariant, Supplier<String> otherwise) {
-        auditor.require(holds, invariant, () -> topic.name() + "-" + number + " " + otherwise.get());
+        auditor.require(
+                holds || waived.contains(invariant),
+                invariant,
+                () -> topic.name() + "-" + number + " " + otherwise.get());
     }
 }

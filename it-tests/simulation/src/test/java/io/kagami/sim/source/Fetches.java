@@ -275,7 +275,7 @@ final class Fetches {
             if (batch.next() > log.shown() || (readCommitted && batch.base() >= log.firstUnstable)) {
                 break;
             }
-            if (log.delayMs > 0 && batch.decode().maxTimestamp() > env.wallMs() - log.delayMs) {
+            if (log.delayMs > 0 && !readCommitted && batch.decode().maxTimestamp() > env.wallMs() - log.delayMs) {
                 break;
             }
             if (bytes + batch.bytes().length > bytesMax && !(chosen.isEmpty() && atLeastOne)) {

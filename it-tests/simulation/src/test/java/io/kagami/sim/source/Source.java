@@ -222,6 +222,15 @@ public final class Source {
         return topic;
     }
 
+    /** Deletes a topic with its configs and offsets. */
+    void delete(String name) {
+        env.note(name + " is deleted");
+        topics.remove(name);
+        configs.remove(name);
+        groups.deleteOffsets(name);
+        shares.deleteOffsets(name);
+    }
+
     public void addPartition(String name, Topic topic) {
         old = null; // as in create
         String partition = name + "-" + topic.partitions.size();

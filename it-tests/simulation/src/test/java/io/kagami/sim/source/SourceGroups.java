@@ -136,7 +136,7 @@ public final class SourceGroups {
         commit(group, new At(topic, partition), new There(offset, epoch, "of " + group));
     }
 
-    private void commit(String group, At at, There offset) {
+    void commit(String group, At at, There offset) {
         append(group, at, offset);
         apply(group, at, offset);
     }

@@ -56,7 +56,10 @@ public final class SourceLog {
     /** First offset of the oldest open transaction. */
     public long firstUnstable = Long.MAX_VALUE;
 
-    /** Fetches get only batches of this age, so that a mirror lags in this partition alone. */
+    /**
+     * Fetches get only batches of this age, so that a mirror lags in this partition alone. A {@code read_committed} fetch gets all, because an empty
+     * response below the last stable offset would show a hole.
+     */
     public int delayMs;
 
     public int leader;

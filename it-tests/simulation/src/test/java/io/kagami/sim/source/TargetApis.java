@@ -244,11 +244,7 @@ record TargetApis(Source source, Target target, int self) {
     private DeletableTopicResult delete(String name) {
         Errors error = refusal(name, AclOperation.DELETE);
         if (error == Errors.NONE) {
-            source.env.note(name + " is deleted");
-            source.topics.remove(name);
-            source.configs.remove(name);
-            source.groups.deleteOffsets(name);
-            source.shares.deleteOffsets(name);
+            source.delete(name);
         }
         return new DeletableTopicResult().setName(name).setErrorCode(error.code());
     }

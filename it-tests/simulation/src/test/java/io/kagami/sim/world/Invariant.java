@@ -93,6 +93,14 @@ public enum Invariant {
     OPEN_FORWARDING,
     /** After a stop, a new producer gets no ID that a mirrored batch may have. */
     FRESH_PRODUCER_IDS,
+    /** A record that Kagami could serve stays readable, unless accepted configs or an ordinary purge have removed it, or the ledger names it. */
+    LAST_COPY,
+    /** The copy of a deleted topic keeps its group offsets, and gets no offset, config or partition of a new topic with its name. */
+    OLD_COPY,
+    /** Retention and ordinary purges on the source leave no {@code UNREAD_DELETED} entry. */
+    SILENT_PURGE,
+    /** After {@code kagami mirrors salvage}, each record that the source has beyond the stop is in a salvage file. */
+    SAVED_TAIL,
     /** Once the faults have ended, the remedies that the notices name lead to a mirrored or a writable topic. */
     NO_DEAD_END
 }
