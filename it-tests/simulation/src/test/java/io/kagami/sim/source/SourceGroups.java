@@ -70,7 +70,7 @@ public final class SourceGroups {
     public Errors configsError = Errors.NONE;
     public int configReads;
     public int requests;
-    /** The offsets that were returned for each group and partition. */
+    /** The offsets that the mirror has read or written for each group and partition. */
     private final Map<List<?>, Set<Long>> served = new HashMap<>();
 
     /** The groups and partitions whose offsets a {@link TransactionalId} has sent and not ended. */
@@ -145,6 +145,10 @@ public final class SourceGroups {
         committed
                 .computeIfAbsent(group, g -> new TreeMap<>(Comparator.comparing(At::toString)))
                 .put(at, offset);
+    }
+
+    private void noteServed(String group, At at, long offset) {
+        served.computeIfAbsent(List.of(group, at), key -> new HashSet<>()).add(offset);
     }
 
     /** Whether the mirror has ever seen the offset change. After a crash it may follow the same change again. */
@@ -270,6 +274,7 @@ public final class SourceGroups {
                                     row.committedOffset(),
                                     row.committedLeaderEpoch(),
                                     Objects.requireNonNullElse(row.committedMetadata(), "")));
+                    noteServed(request.groupId(), new At(topic.name(), row.partitionIndex()), row.committedOffset());
                 }
                 result.partitions()
                         .add(new OffsetCommitResponseData.OffsetCommitResponsePartition()
@@ -308,7 +313,7 @@ public final class SourceGroups {
             if (stable && (at.equals(pending.get(id)) || unstable.contains(List.of(id, at)))) {
                 row.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
             } else if (there != null) {
-                served.computeIfAbsent(List.of(id, at), key -> new HashSet<>()).add(there.offset());
+                noteServed(id, at, there.offset());
                 row.setCommittedOffset(there.offset())
                         .setCommittedLeaderEpoch(there.leaderEpoch())
                         .setMetadata(there.metadata());
