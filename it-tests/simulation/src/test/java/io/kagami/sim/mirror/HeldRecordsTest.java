@@ -109,9 +109,9 @@ class HeldRecordsTest extends PartitionScenarios {
     private long readable() {
         long count = 0;
         for (long offset = copy().start(); offset < 30; ) {
+            long from = offset;
             RecordBatch batch = world.applications
-                    .records
-                    .fetch(T0, offset, IsolationLevel.READ_UNCOMMITTED, 1)
+                    .retry(() -> world.applications.records.fetch(T0, from, IsolationLevel.READ_UNCOMMITTED, 1))
                     .batches()
                     .get(0);
             for (Record record : batch) {
