@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.MirrorHealth;
@@ -110,7 +111,7 @@ class LossSummaryTest {
         Notice written = StatusCode.SOURCE_WRITTEN.of(5, "t (5)");
         MirrorStatus status = status(Described.health(DEAD.source(), written), new Topic("STOPPED", DRAINED));
 
-        assertThat(status.notes()).containsExactly(written.text());
+        assertThat(status.notes()).containsExactly(written.text(CommandContext.NONE.withMirror("prod")));
         assertThat(status.verdict().severity()).isEqualTo(Severity.WARNING);
         assertThat(status(DEAD, new Topic("STOPPED", DRAINED), new Topic("MIRRORING", FailoverLoss.UNKNOWN))
                         .losses())
