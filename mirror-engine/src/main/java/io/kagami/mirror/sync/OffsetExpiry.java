@@ -102,13 +102,16 @@ final class OffsetExpiry {
                 .filter(SyncedOffsets.Key::isOffset)
                 .map(SyncedOffsets.Key::group)
                 .collect(Collectors.toSet());
-        return keys.stream()
-                .filter(key -> key.isShareRepeats()
-                        ? UnsupportedGroups.storedType(mirror, key).isEmpty()
-                                && (!ShareSync.hasRepeats(mirror, key) || !groups.contains(key.group()))
-                        : (key.isGoneTime() && !needed.contains(key))
-                                || ((key.isWriteBack() || key.isDeadLetters()) && !groups.contains(key.group())))
-                .toList();
+        return keys.stream().filter(key -> isObsolete(key, needed, groups)).toList();
+    }
+
+    private boolean isObsolete(SyncedOffsets.Key note, Set<SyncedOffsets.Key> goneTimes, Set<String> groups) {
+        if (note.isShareRepeats()) {
+            return UnsupportedGroups.storedType(mirror, note).isEmpty()
+                    && (!ShareSync.hasRepeats(mirror, note) || !groups.contains(note.group()));
+        }
+        return (note.isGoneTime() && !goneTimes.contains(note))
+                || ((note.isWriteBack() || note.isDeadLetters()) && !groups.contains(note.group()));
     }
 
     private final class Check {
