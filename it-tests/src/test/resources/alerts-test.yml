@@ -39,7 +39,6 @@ tests:
         eval_time: 2m
         exp_samples:
           - {labels: '{alertname="KagamiMirrorRetentionGap"}', value: 1}
-          - {labels: '{alertname="KagamiUnreadRecordsDeleted"}', value: 1}
           - {labels: '{alertname="KagamiPushFailed"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"} unless ALERTS offset 1m)
         eval_time: 3m
@@ -105,6 +104,7 @@ tests:
         exp_samples:
           - {labels: '{alertname="KagamiMirrorRetentionGap"}', value: 1}
           - {labels: '{alertname="KagamiRecordsMayBeLost"}', value: 1}
+          - {labels: '{alertname="KagamiUnreadRecordsDeleted"}', value: 1}
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 3m
         exp_samples:

@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.LogUpkeep.Phases;
 import io.kagami.log.core.Hold;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.cut.CutHold;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -43,6 +44,7 @@ final class RemovalHolds {
             case CUT_RECORDS -> cut(partition).retentionOffset();
             case BEYOND_CUT -> cut(partition).compactionOffset();
             case CUT_START -> cut(partition).startOffset();
+            case SOURCE_MISTAKE -> isStartHeld(partition) ? partition.view().startOffset() : NONE;
             case PUSH -> pushedEnd(partition);
             case FOLLOWERS -> partition.role().removalBound();
         };
@@ -58,6 +60,12 @@ final class RemovalHolds {
     private boolean hasUncomparedLimits(LocalPartition partition) {
         return mirroredTopic(partition).isPresent()
                 && !cleaning.allows(partition.topicId(), partition.log().options());
+    }
+
+    private boolean isStartHeld(Partition partition) {
+        return mirroredTopic(partition)
+                .filter(topic -> Boolean.parseBoolean(topic.configs().get(RetentionRules.START_HELD)))
+                .isPresent();
     }
 
     private CutHold cut(Partition partition) {

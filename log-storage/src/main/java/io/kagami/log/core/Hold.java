@@ -14,6 +14,8 @@ public enum Hold {
     BEYOND_CUT,
     /** The source still had these records at the time of the consistent cut. */
     CUT_START,
+    /** The source may have deleted these records by mistake, and no operator has accepted that. */
+    SOURCE_MISTAKE,
     /** The target of a push has not confirmed these records, and could miss a tombstone. */
     PUSH,
     /** A follower has not fetched these tombstones and transaction markers. */

@@ -36,7 +36,7 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
         DAMAGE(Scope.PARTITION),
         DELETE_RECORDS(Scope.PARTITION, Hold.UNCOMMITTED),
         /** A mirror follows its source's log start offset. */
-        SOURCE_DELETION(Scope.PARTITION, Hold.CUT_START),
+        SOURCE_DELETION(Scope.PARTITION, Hold.CUT_START, Hold.SOURCE_MISTAKE),
         /** The source's log starts where this log cannot continue. */
         SOURCE_START(Scope.PARTITION),
         /** The source has lost or replaced mirrored records. */

@@ -38,13 +38,17 @@ final class CurrentOffsets {
         this.source = source;
     }
 
-    /** @param listed whether to list the source's groups, which also finds those that were never synced */
-    CompletableFuture<Groups> of(At partition, boolean listed) {
+    /**
+     * @param startOffset a lower offset is abandoned, and omitted, if the group has none on the source and no member on the destination
+     * @param listed whether to list the source's groups, which also finds those that were never synced
+     */
+    CompletableFuture<Groups> of(At partition, long startOffset, boolean listed) {
         if (next == null) {
             next = new Read();
         }
         Read read = next;
         read.offsets.putIfAbsent(partition, new TreeMap<>());
+        read.startOffsets.put(partition, startOffset);
         read.listed |= listed;
         if (!busy) {
             busy = true;
@@ -66,6 +70,7 @@ final class CurrentOffsets {
         private final TopicSelector selected = mirror.config().syncs().groups();
         private final Map<At, Map<String, Long>> offsets = new HashMap<>();
         private final CompletableFuture<Boolean> done = new CompletableFuture<>();
+        private final Map<At, Long> startOffsets = new HashMap<>();
         private final Set<String> current = new HashSet<>();
         private Map<String, Standing> onDestination = Map.of();
         private boolean listed;
@@ -116,6 +121,13 @@ final class CurrentOffsets {
                     complete = false;
                 }
                 Standing standing = onDestination.getOrDefault(group, Standing.NONE);
+                standing.offsets().forEach((partition, own) -> {
+                    if (own.offset() < startOffsets.getOrDefault(partition, Long.MIN_VALUE)
+                            && !onSource.has(partition)
+                            && !standing.subscribed().contains(partition.topic())) {
+                        offsets.get(partition).remove(group);
+                    }
+                });
                 onSource.committed().forEach((partition, committed) -> {
                     if (!standing.subscribed().contains(partition.topic()) || standing.offset(partition) < 0) {
                         put(group, partition, committed.offset());

@@ -1,6 +1,7 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.log.LogView;
+import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.align.LedgerEntry;
@@ -80,8 +81,13 @@ public final class DeletionReview implements DeletionCheck {
 
         Review(Deletion deletion, boolean handedOver) {
             this.id = deletion.id();
-            this.startOffset = Math.max(deletion.startOffset(), view().startOffset());
-            this.endOffset = deletion.endOffset();
+            // Handed-over records lie above the log's end.
+            Removal.Extent extent = Removal.below(deletion.endOffset(), Removal.Reason.SOURCE_DELETION)
+                    .extentIn(
+                            Math.max(deletion.startOffset(), view().startOffset()),
+                            handedOver ? deletion.endOffset() : view().endOffset());
+            this.startOffset = extent.startOffset();
+            this.endOffset = extent.endOffset();
             this.deletion = deletion;
             this.handedOver = handedOver;
         }
@@ -98,7 +104,7 @@ public final class DeletionReview implements DeletionCheck {
         }
 
         private CompletableFuture<Optional<String>> readGroups(boolean listed) {
-            return offsets.of(id.at(), listed).thenCompose(groups -> {
+            return offsets.of(id.at(), startOffset, listed).thenCompose(groups -> {
                 if (isPurgeByStreams(groups)) {
                     return ORDINARY;
                 }

@@ -136,6 +136,11 @@ class AgingTest {
             for (int round = 0; round < rounds; round++) {
                 churn(round);
             }
+            // The source's deletions have passed the groups, and only acknowledged entries expire.
+            assertThat(world.operator
+                            .cli("ledger", "--mirror", "m", "--acknowledge")
+                            .exitCode())
+                    .isZero();
             consume(SETTLE_MS);
             measure(size);
             measureStart(size);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.sim.world.NodeFiles;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -162,6 +163,37 @@ class UnreadDeletionTest extends PartitionScenarios {
             fillAndMirror();
             deleteBelow(offset);
             assertThat(salvagedOffsets()).hasSize(salvaged);
+        });
+    }
+
+    @Test
+    void aGroupThatTheSourceHasDeletedCountsOnce() {
+        simulate(() -> {
+            commit(GROUP, 2);
+            begin();
+            world.source.groups.committed.clear();
+            deleteBelow(4);
+            deleteBelow(6);
+            assertSalvagedBelow(4);
+        });
+    }
+
+    @Test
+    void aHoldThatBeginsDuringTheSalvageKeepsTheRecords() {
+        simulate(() -> {
+            begin();
+            source.appendTransactional(7);
+            world.awaitEqual();
+            commit(GROUP, 2);
+            source.trim(11);
+            world.run(SETTLE_MS);
+            world.source.configs.put(topic, Map.of("retention.ms", "1000"));
+            world.await("the hold", 70_000, () -> world.topic(topic).configs().containsKey(RetentionRules.START_HELD));
+            source.endTransaction(7, true);
+            world.run(SETTLE_MS);
+
+            assertThat(salvagedOffsets()).hasSize(12);
+            assertThat(copy().start()).isZero();
         });
     }
 
