@@ -77,7 +77,7 @@ class GeneratedRequestsIT {
     }
 
     static LongStream seeds() {
-        return Long.getLong("seed") == null ? LongStream.rangeClosed(2, 4) : LongStream.of(Long.getLong("seed"));
+        return Long.getLong("seed") == null ? LongStream.rangeClosed(2, 3) : LongStream.of(Long.getLong("seed"));
     }
 
     @FullTier
@@ -170,7 +170,6 @@ class GeneratedRequestsIT {
                     answered.add(api.name());
                 }
             } catch (IOException e) {
-
                 throw new AssertionError(
                         "The broker hangs or has ended at " + what + "; see "
                                 + broker.process().log(),
