@@ -581,6 +581,9 @@ public enum StatusCode {
             "the topic is created on the target (partitions: {partitions}, replication factor: {replicas})< with {configs}>"),
     PUSH_RECREATES(
             "the target's own records are salvaged, and then its topic is deleted and created again, because {reason}"),
+    PUSH_SALVAGED_EARLIER(
+            "records that only the target had are in unacknowledged salvage files (files: {files})",
+            Remedy.READ_LEDGER),
     PUSH_SALVAGED("what only the target had is in salvage files (records: {records})", Remedy.READ_LEDGER),
     PUSH_ADDS_PARTITIONS("the target's topic grows from {target} to {partitions} partitions"),
     PUSH_BACKLOG("offsets to push: {offsets}, with about {megabytes} MB"),

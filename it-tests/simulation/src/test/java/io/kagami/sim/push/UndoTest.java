@@ -74,6 +74,26 @@ class UndoTest {
     }
 
     @Test
+    void aRepeatedPushNamesTheSalvageOfAnEarlierCoordinator() {
+        simulate(world -> {
+            mirror(world);
+            deleteOnSource(world);
+            world.source.create(TOPIC, PARTITIONS);
+            world.log(0).appendBatch(3, 10);
+            world.mirror.run(SYNCS_MS);
+            ok(world.operator.stop(TOPIC));
+            ok(world.operator.push(TOPIC, Permit.RECREATE));
+            world.mirror.crash(false);
+            world.mirror.run(SYNCS_MS);
+
+            assertThat(ok(world.operator.push(TOPIC, Permit.RECREATE)).notices())
+                    .filteredOn(notice -> notice.is(StatusCode.PUSH_SALVAGED_EARLIER))
+                    .extracting(notice -> notice.values().get("files"))
+                    .containsExactly("1");
+        });
+    }
+
+    @Test
     void aRecreatedTopicIsReplacedAndAGroupAtTheLogStartKeepsItsOffset() {
         simulate(world -> {
             long offset = mirror(world);

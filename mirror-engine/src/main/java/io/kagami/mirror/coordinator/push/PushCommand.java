@@ -6,6 +6,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.core.push.TargetMemory;
@@ -36,6 +37,7 @@ final class PushCommand implements Runnable {
     private final Operation operation;
     private final TopicRequest request;
     private int done;
+    private boolean salvageReported;
 
     PushCommand(PushPeers peers, PushStages stages, Operation operation) {
         this.peers = peers;
@@ -59,8 +61,11 @@ final class PushCommand implements Runnable {
                                 .thenAccept(result -> {
                                     operation.add(result);
                                     done++;
+                                    salvageReported |= result.causes().stream()
+                                            .anyMatch(cause -> cause.is(StatusCode.PUSH_SALVAGED));
                                 })))
-                .thenCompose(all -> ends() || !peers.client().cluster().isReachable()
+                .thenCompose(all -> warnOfEarlierSalvage())
+                .thenCompose(warned -> ends() || !peers.client().cluster().isReachable()
                         ? completedFuture(Optional.<Notice>empty())
                         : new HandoverGroups(peers, request.topics()).missingAcls())
                 .whenComplete((denied, failure) -> {
@@ -71,6 +76,27 @@ final class PushCommand implements Runnable {
                                 "the target's ACLs for the groups were not checked: " + PushPeers.reason(failure));
                     }
                     operation.finish();
+                });
+    }
+
+    /** An interrupted or failed attempt may have salvaged records without reporting them. Only the ledger knows of those. */
+    private CompletableFuture<?> warnOfEarlierSalvage() {
+        if (ends() || (salvageReported && !operation.isResumed())) {
+            return completedFuture(null);
+        }
+        return peers.flow()
+                .retry(operation.isResumed() ? PushPeers.RETRY_MS : 0, () -> mirror.ledger()
+                        .refreshCount(mirror.name()))
+                .handle((refreshed, failure) -> {
+                    Long files = mirror.ledger().countAll(mirror.name()).get(LedgerEntry.Kind.TARGET_SALVAGED.name());
+                    if (files != null) {
+                        operation.warn(
+                                StatusCode.PUSH_SALVAGED_EARLIER.of(files).with("mirror", mirror.name()));
+                    } else if (failure != null) {
+                        operation.warn("the ledger was not checked for the salvage files of earlier attempts: "
+                                + PushPeers.reason(failure));
+                    }
+                    return null;
                 });
     }
 
