@@ -19,6 +19,8 @@ import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicResult;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
+import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -51,6 +53,12 @@ public final class ErrorResponses {
                     .setFilterResults(Collections.nCopies(
                             delete.filters().size(),
                             new DeleteAclsFilterResult().setErrorCode(code).setErrorMessage(message)));
+        }
+        // Kafka's request class fails on the null that stands for all users.
+        if (body instanceof DescribeUserScramCredentialsRequestData describe && describe.users() == null) {
+            return new DescribeUserScramCredentialsResponseData()
+                    .setErrorCode(code)
+                    .setErrorMessage(message);
         }
         if (body instanceof DeleteTopicsRequestData delete) {
             return TopicRows.ofDeletions(Stream.concat(

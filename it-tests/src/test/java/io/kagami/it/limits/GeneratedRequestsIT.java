@@ -24,7 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.apache.kafka.common.message.SaslAuthenticateRequestData;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -73,7 +75,7 @@ class GeneratedRequestsIT {
 
     @Test
     void aSampleOfTheRequestsLeavesTheBrokerServing() throws IOException {
-        run(1, 1);
+        run(apis(), 1, 1);
     }
 
     static LongStream seeds() {
@@ -84,14 +86,25 @@ class GeneratedRequestsIT {
     @ParameterizedTest
     @MethodSource("seeds")
     void everyStretchOfEveryArrayLeavesTheBrokerServing(long seed) throws IOException {
-        run(seed, STRETCHES.size());
+        // Stored metadata has no total limit, so each API that adds much of it gets its own broker.
+        Map<String, List<Api>> byBroker = apis().stream()
+                .collect(Collectors.groupingBy(
+                        api -> api.name().matches("Metadata|CreateTopics|CreateAcls|.*AlterConfigs") ? api.name() : "",
+                        TreeMap::new,
+                        Collectors.toList()));
+        for (List<Api> apis : byBroker.values()) {
+            run(apis, seed, STRETCHES.size());
+        }
     }
 
-    private void run(long seed, int stretchesPerArray) throws IOException {
-        List<Api> apis = ApiTable.SUPPORTED.stream()
+    private static List<Api> apis() {
+        return ApiTable.SUPPORTED.stream()
                 .filter(api -> api.name().matches(System.getProperty("api", ".*")))
                 .sorted(Comparator.comparingInt(GeneratedRequestsIT::destructiveness))
                 .toList();
+    }
+
+    private void run(List<Api> apis, long seed, int stretchesPerArray) throws IOException {
         try (PopulatedBroker populated = new PopulatedBroker("generated-" + seed)) {
             broker = populated;
             broker.start();

@@ -142,7 +142,8 @@ final class RequestValues {
         return switch (field(path)) {
             // A default quota would throttle the producer, and the default timeout is long.
             case "entity_name", "timeoutMs" -> false;
-            case "offsetGap", "maxLagMs", "cluster_id", "instance_id", "task_offsets", "task_end_offsets" -> true;
+            case "offsetGap", "users", "maxLagMs", "cluster_id", "instance_id", "task_offsets", "task_end_offsets" ->
+                true;
             case "resource_name_filter", "principal_filter", "host_filter" ->
                 stretch == Stretch.REPEATED || choose(path, true, false);
             case "topics", "name", "cursor", "assignments" -> choose(path + "?", true, false);

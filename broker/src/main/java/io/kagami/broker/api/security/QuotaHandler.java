@@ -113,6 +113,9 @@ final class QuotaHandler {
 
     CompletionStage<ApiMessage> alter(Request request, Session session) {
         AlterClientQuotasRequestData body = (AlterClientQuotasRequestData) request.body();
+        if (body.entries().size() > SecurityApis.CHANGES_MAX) {
+            return completedFuture(ErrorResponses.of(request, Errors.POLICY_VIOLATION, SecurityApis.TOO_MANY_CHANGES));
+        }
         List<CompletableFuture<AlterClientQuotasResponseData.EntryData>> results = new ArrayList<>();
         for (EntryData entry : body.entries()) {
             AlterClientQuotasResponseData.EntryData result = new AlterClientQuotasResponseData.EntryData();

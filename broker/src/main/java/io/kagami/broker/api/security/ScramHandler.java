@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.broker.audit.AuditLog;
 import io.kagami.broker.audit.SecurityWriter;
 import io.kagami.broker.core.cluster.Refusal;
+import io.kagami.broker.net.ErrorResponses;
 import io.kagami.broker.net.Session;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.platform.Tasks;
@@ -70,6 +71,9 @@ final class ScramHandler {
 
     CompletionStage<ApiMessage> alter(Request request, Session session) {
         AlterUserScramCredentialsRequestData body = (AlterUserScramCredentialsRequestData) request.body();
+        if (body.deletions().size() + body.upsertions().size() > SecurityApis.CHANGES_MAX) {
+            return completedFuture(ErrorResponses.of(request, Errors.POLICY_VIOLATION, SecurityApis.TOO_MANY_CHANGES));
+        }
         Map<String, List<Alteration>> byUser = new LinkedHashMap<>();
         body.deletions().forEach(each -> byUser.computeIfAbsent(each.name(), user -> new ArrayList<>())
                 .add(new Alteration(each.mechanism(), null)));

@@ -15,6 +15,12 @@ import org.apache.kafka.common.protocol.Errors;
 
 /** The handlers of this package, by API key. */
 public final class SecurityApis {
+    /** Each change of a user or a quota is a metadata record, which holds an image until it is published. */
+    static final int CHANGES_MAX = 10_000;
+
+    static final String TOO_MANY_CHANGES =
+            "A request can have at most " + CHANGES_MAX + " changes. Split it into several.";
+
     private SecurityApis() {}
 
     public static Map<Short, Handler> handlers(SecurityWriter security, boolean hasAuthorizer) {
