@@ -65,6 +65,17 @@ class UndoTest {
     }
 
     @Test
+    void theRestoreOfADeletedTopicNamesTheCause() {
+        simulate(world -> {
+            mirror(world);
+            ok(world.operator.stop(TOPIC));
+            deleteOnSource(world);
+
+            assertThat(PushWorld.refusal(world.operator.restore(TOPIC))).containsExactly(StatusCode.TOPIC_DELETED);
+        });
+    }
+
+    @Test
     void aDeletedTopicReturns() {
         simulate(world -> {
             long offset = mirror(world);
@@ -131,6 +142,13 @@ class UndoTest {
                 world.source.configs.get(TOPIC).put("cleanup.policy", "compact");
             }
             assertThat(world.log(0).history.remove(offset)).isNotNull();
+            if (revertedUnseen) {
+                assertThat(world.operator
+                                .cli("mirrors", "verify", "m", "--topics", TOPIC)
+                                .exitCode())
+                        .isEqualTo(1);
+                assertThat(world.mirror.ledger()).anyMatch(entry -> entry.isFinding() && entry.firstOffset() == offset);
+            }
             undo(world, StatusCode.PUSH_RECREATES, offset);
         });
     }

@@ -204,6 +204,12 @@ public final class TopicStarter {
         ClusterMetadata.Topic topic = metadata.topics().get(name);
         if (rule != null) {
             refused.add(TopicResult.of(name, Errors.INVALID_REQUEST, StatusCode.EXCLUDED_BY_RULE.of(rule)));
+        } else if ((topic == null || topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code())
+                && mirror.cluster()
+                        .topic(name)
+                        .filter(local -> mirror.name().equals(local.mirror()))
+                        .isPresent()) {
+            refused.add(TopicResult.of(name, Errors.UNKNOWN_TOPIC_OR_PARTITION, StatusCode.TOPIC_DELETED.of()));
         } else if (topic == null || topic.errorCode() != 0) {
             Errors error = topic == null ? Errors.UNKNOWN_TOPIC_OR_PARTITION : Errors.forCode(topic.errorCode());
             refused.add(new TopicResult(

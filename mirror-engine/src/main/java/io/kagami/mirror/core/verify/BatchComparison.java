@@ -172,12 +172,8 @@ public final class BatchComparison {
         if (records != null) {
             return records;
         }
-        boolean thinned = BatchHeader.baseOffset(source, sourceAt) == BatchHeader.baseOffset(replica, replicaAt)
-                && BatchHeader.lastOffset(source, sourceAt) == BatchHeader.lastOffset(replica, replicaAt)
-                && wasCleaned();
         // Compaction keeps a batch's leader epoch, which no checksum covers.
-        if (!(compacted || thinned)
-                || BatchHeader.leaderEpoch(source, sourceAt) != BatchHeader.leaderEpoch(replica, replicaAt)) {
+        if (!compacted || BatchHeader.leaderEpoch(source, sourceAt) != BatchHeader.leaderEpoch(replica, replicaAt)) {
             return new Difference(
                     base,
                     "the batches differ from byte " + batch(source, sourceAt).mismatch(batch(replica, replicaAt))
@@ -192,12 +188,6 @@ public final class BatchComparison {
             nextOnReplica();
         }
         return null;
-    }
-
-    /** Whether the source's cleaner has removed records from the batch, or has set when its tombstones expire. */
-    private boolean wasCleaned() {
-        int removed = BatchHeader.recordCount(replica, replicaAt) - BatchHeader.recordCount(source, sourceAt);
-        return removed > 0 || (removed == 0 && BatchHeader.deleteHorizonMs(source, sourceAt) >= 0);
     }
 
     /** Finds the first offset at which both batches have a record, and the records differ. */
@@ -243,8 +233,7 @@ public final class BatchComparison {
         if (!BatchHeader.crcValid(replica, replicaAt)) {
             return corrupt(base);
         }
-        // Only compaction leaves a gap before a later batch, even if the source's policy has been reverted since.
-        if (!compacted && sourceAt >= source.limit()) {
+        if (!compacted) {
             return new Difference(base, "the source lacks the replica's " + name(replica, replicaAt));
         }
         onCompacted(base);

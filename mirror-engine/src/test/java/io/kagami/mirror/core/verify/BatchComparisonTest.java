@@ -51,10 +51,7 @@ class BatchComparisonTest {
             0 1|2 3|4    ; 0 1|2 3|4    ; 0    ; 5  ; false     ;        ;                                ; 0
             0 1|2 3|4    ; 0 1|2 3'|4'  ; 0    ; 5  ; false     ; 3      ; the record differs             ; 0
             0 1|2 3|4    ; 0 1|4        ; 0    ; 5  ; false     ; 2      ; the replica lacks              ; 0
-            0 1          ; 0 1|2 3|4    ; 0    ; 5  ; false     ; 2      ; the source lacks               ; 0
-            0 1|4        ; 0 1|2 3|4    ; 0    ; 5  ; false     ;        ;                                ; 1
-            0 3          ; 0 1 2 3      ; 0    ; 4  ; false     ;        ;                                ; 1
-            0 1 2 3      ; 0 3          ; 0    ; 4  ; false     ; 0      ; the batches differ from byte   ; 0
+            0 1|4        ; 0 1|2 3|4    ; 0    ; 5  ; false     ; 2      ; the source lacks               ; 0
             0 1|2 3      ; ""           ; 0    ; 4  ; false     ; 0      ; the replica lacks              ; 0
             0 1 2 3      ; 0 1|2 3      ; 0    ; 4  ; false     ; 0      ; the batches differ from byte   ; 0
             0 1|2 3|4    ; 0 1'|2 3|4'  ; 2    ; 4  ; false     ;        ;                                ; 0
