@@ -79,15 +79,26 @@ class LifecycleMutantsTest extends MutantSuite {
             cutMutant(
                     "a failover to the cut appends no COMMIT",
                     edit("mirror/leader/CutSteps", "cut.committed().isEmpty()", "true")),
-            lastCopyMutant(
+            mistakeMutant(
                     "a repair adopts the source's compaction",
+                    Invariant.LAST_COPY,
                     edit("log/LogRepair", "donor.mayAdoptCompaction(chunk, log.view().endOffset())", "true")),
-            lastCopyMutant(
+            mistakeMutant(
                     "a restore accepts the source's held configs",
+                    Invariant.LAST_COPY,
                     edit("mirror/sync/FailoverChanges", "configs.restore(topics);", "configs.accept(topics);")),
-            lastCopyMutant(
+            mistakeMutant(
                     "the source's change to compaction is not held",
-                    edit("mirror/core/config/ConfigRules", "starts(COMPACT)", "false")));
+                    Invariant.LAST_COPY,
+                    edit("mirror/core/config/ConfigRules", "starts(COMPACT)", "false")),
+            mistakeMutant(
+                    "the offsets of the source's recreated topic reach the old copy",
+                    Invariant.OLD_COPY,
+                    edit("mirror/sync/GroupSync", "confirm(changed,", "confirm(Set.of(),")),
+            mistakeMutant(
+                    "the source's retention is reported as a mistake",
+                    Invariant.SILENT_PURGE,
+                    edit("mirror/core/config/SourceRetention", "ms < 0 ?", "true ?")));
 
     LifecycleMutantsTest() {
         super(ALL);
@@ -101,12 +112,8 @@ class LifecycleMutantsTest extends MutantSuite {
                 List.of(edits));
     }
 
-    private static Mutant lastCopyMutant(String name, Mutant.Edit... edits) {
-        return new Mutant(
-                name,
-                Set.of(Invariant.LAST_COPY),
-                seed -> LifecycleSwarm.runMistakes(seed, fate -> {}),
-                List.of(edits));
+    private static Mutant mistakeMutant(String name, Invariant expected, Mutant.Edit... edits) {
+        return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.runMistakes(seed, fate -> {}), List.of(edits));
     }
 
     private static Mutant cutMutant(String name, Mutant.Edit... edits) {

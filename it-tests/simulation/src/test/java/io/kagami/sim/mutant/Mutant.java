@@ -23,7 +23,7 @@ import java.util.function.LongConsumer;
  */
 public record Mutant(String name, Set<Invariant> expected, LongConsumer simulation, List<Edit> edits) {
     /** The search does not begin at a recorded seed, because each change of the product gives every seed another run. */
-    private static final int SEEDS_MAX = 100;
+    private static final int SEEDS_MAX = 250;
 
     /**
      * Replaces every occurrence of a text, whatever its whitespace.
