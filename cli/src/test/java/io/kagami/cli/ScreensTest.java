@@ -6,8 +6,11 @@ import io.kagami.cli.Scenario.Kind;
 import io.kagami.cli.mirrors.report.Outage;
 import io.kagami.protocol.JsonText;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.DescribeClusterMirrorsResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
@@ -15,6 +18,7 @@ import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;
@@ -34,6 +38,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
@@ -533,5 +538,65 @@ class ScreensTest {
         assertThat(run(shell, "failover --topics all --bootstrap-server dr:1 -- -x"))
                 .isZero();
         assertThat(shell.out()).endsWith("Next: kagami mirrors receipt --bootstrap-server dr:1 -- -x\n");
+    }
+
+    private static MirrorTopicDescription described(String topic, Notice error) {
+        return new MirrorTopicDescription(
+                topic,
+                Uuid.ONE_UUID,
+                "MIRRORING",
+                List.of(),
+                List.of(new MirrorPartitionDescription(
+                        0,
+                        error == null ? "MIRRORING" : "FAILED",
+                        0,
+                        9,
+                        0,
+                        9,
+                        error == null ? 0 : -1,
+                        0,
+                        0,
+                        60_000,
+                        0,
+                        error == null ? 0 : -1,
+                        null,
+                        null,
+                        error,
+                        List.of())));
+    }
+
+    @Test
+    void aFullScreenKeepsTheRemedyOfEveryLastCopy() {
+        List<MirrorTopicDescription> topics = new ArrayList<>(List.of(
+                described("gone", StatusCode.TOPIC_DELETED.of()),
+                described("again", StatusCode.TOPIC_RECREATED.of(Uuid.ONE_UUID, Uuid.ZERO_UUID))));
+        List<Notice> held = new ArrayList<>(List.of(StatusCode.CONFIG_EXCLUDED.of("min.insync.replicas", 1, 2)));
+        for (String topic : List.of("h1", "h2", "h3", "h4")) {
+            topics.add(described(topic, null));
+            held.add(StatusCode.CONFIG_HELD
+                    .of("prod", topic, "retention.ms would change")
+                    .with("topics", topic));
+        }
+        MirrorHealth health = new MirrorHealth(
+                StatusCode.CONNECTED.of(), List.of(StatusCode.SOURCE_TAIL.of(300_546, "split (300546)")), held);
+        shell.cluster.answers.put(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsResponse(
+                        Errors.NONE.code(),
+                        null,
+                        null,
+                        List.of(Described.mirror("prod", health, topics, List.of())),
+                        List.of(),
+                        List.of()));
+
+        assertThat(run(shell, "describe prod")).as(shell::err).isZero();
+        assertFits(shell.out());
+        assertThat(shell.out().lines().filter(line -> line.endsWith("docs/mirror/undo.md")))
+                .extracting(line -> line.substring(0, line.indexOf(':')))
+                .containsExactly("- gone", "- again", "- h1, h2, h3, h4");
+        assertThat(shell.out())
+                .contains("`kagami mirrors salvage prod --topics all`")
+                .containsPattern("Records at risk +300,546")
+                .doesNotContain("min.insync.replicas");
     }
 }

@@ -438,8 +438,8 @@ public final class FileLogDirectory implements LogDirectory {
     }
 
     @Override
-    public SalvageFile keep(LogName name, long from, long to, ByteBuffer bytes) {
-        return new SalvageFiles(disk, root).keep(existing(name), from, to, bytes);
+    public SalvageFile keep(LogName name, long from, long to, String suffix, ByteBuffer bytes) {
+        return new SalvageFiles(disk, root).keep(existing(name), from, to, suffix, bytes);
     }
 
     private PartitionLog existing(LogName name) {

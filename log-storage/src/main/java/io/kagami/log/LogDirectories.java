@@ -307,8 +307,8 @@ public final class LogDirectories implements LogDirectory {
     }
 
     @Override
-    public SalvageFile keep(LogName name, long from, long to, ByteBuffer bytes) {
-        return holder(name).keep(name, from, to, bytes);
+    public SalvageFile keep(LogName name, long from, long to, String suffix, ByteBuffer bytes) {
+        return holder(name).keep(name, from, to, suffix, bytes);
     }
 
     private FileLogDirectory holder(LogName name) {

@@ -89,9 +89,10 @@ public interface LogDirectory extends AutoCloseable {
      * Keeps bytes that were never in the log as {@link #salvage} keeps those that were; the range is that which they stand for. Any thread; waits
      * for the disk.
      *
+     * @param suffix follows the offsets in the file's name; usually empty
      * @throws StorageFault as {@link #salvage}
      */
-    SalvageFile keep(LogName name, long from, long to, ByteBuffer bytes);
+    SalvageFile keep(LogName name, long from, long to, String suffix, ByteBuffer bytes);
 
     /**
      * Forces segments that are no longer appended to and writes down how far each log is forced and where it starts. Called now and

@@ -73,12 +73,12 @@ final class SalvageFiles {
      * @throws IllegalArgumentException when the log is cut meanwhile
      */
     Optional<SalvageFile> copy(PartitionLog log, long from, long to) {
-        return store(log, from, to, (temporary, digest) -> write(log, from, to, temporary, digest));
+        return store(log, from, to, "", (temporary, digest) -> write(log, from, to, temporary, digest));
     }
 
     /** As {@link #copy}, of bytes that are not in the log. */
-    SalvageFile keep(PartitionLog log, long from, long to, ByteBuffer bytes) {
-        return store(log, from, to, (temporary, digest) -> {
+    SalvageFile keep(PartitionLog log, long from, long to, String suffix, ByteBuffer bytes) {
+        return store(log, from, to, suffix, (temporary, digest) -> {
                     digest.update(bytes.duplicate());
                     try (DiskFile out = disk.open(temporary)) {
                         requireSpace(bytes.remaining());
@@ -101,8 +101,8 @@ final class SalvageFiles {
         long write(Path temporary, MessageDigest digest) throws IOException;
     }
 
-    private Optional<SalvageFile> store(PartitionLog log, long from, long to, Source source) {
-        Path file = fileOf(log.name(), log.topicId(), from, to, "");
+    private Optional<SalvageFile> store(PartitionLog log, long from, long to, String suffix, Source source) {
+        Path file = fileOf(log.name(), log.topicId(), from, to, suffix);
         Path temporary = file.resolveSibling(file.getFileName() + Checkpoint.TEMPORARY);
         try {
             disk.createDirectory(file.getParent());
@@ -115,7 +115,7 @@ final class SalvageFiles {
             }
             String sha256 = HexFormat.of().formatHex(digest.digest());
             if (disk.exists(file) && !sha256.equals(digestOf(file))) {
-                file = fileOf(log.name(), log.topicId(), from, to, "-" + sha256.substring(0, DIGEST_CHARS));
+                file = fileOf(log.name(), log.topicId(), from, to, suffix + "-" + sha256.substring(0, DIGEST_CHARS));
             }
             disk.rename(temporary, file);
             disk.forceDirectory(file.getParent());

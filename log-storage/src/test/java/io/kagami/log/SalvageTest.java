@@ -121,12 +121,13 @@ class SalvageTest {
         byte[] damaged = {1, 2, 3, 4, 5};
         try (FileLogDirectory directory = open(new FileDisk())) {
             fill(directory);
-            SalvageFile file = directory.keep(NAME, 40, 42, ByteBuffer.wrap(damaged));
+            SalvageFile file = directory.keep(NAME, 40, 42, "", ByteBuffer.wrap(damaged));
             assertThat(file.path())
                     .hasBinaryContent(damaged)
                     .hasParentRaw(root.toAbsolutePath().resolve("salvage/orders-3"));
             assertThat(file.sha256()).isEqualTo(sha256(damaged));
-            assertThat(directory.keep(NAME, 40, 42, ByteBuffer.wrap(damaged))).isEqualTo(file);
+            assertThat(directory.keep(NAME, 40, 42, "", ByteBuffer.wrap(damaged)))
+                    .isEqualTo(file);
             assertThat(directory.get(NAME).orElseThrow().view().endOffset()).isEqualTo(40);
         }
     }

@@ -124,8 +124,8 @@ public final class PartitionTable implements Partitions {
     }
 
     @Override
-    public SalvageFile keep(Partition partition, long from, long to, ByteBuffer bytes) {
-        return directory.keep(new LogName(partition.topic(), partition.partition()), from, to, bytes);
+    public SalvageFile keep(Partition partition, long from, long to, String suffix, ByteBuffer bytes) {
+        return directory.keep(new LogName(partition.topic(), partition.partition()), from, to, suffix, bytes);
     }
 
     @Override

@@ -53,7 +53,7 @@ public interface Partitions {
     Optional<SalvageFile> salvage(Partition partition, long from, long to);
 
     /** As {@link io.kagami.log.LogDirectory#keep}: waits for the disk. */
-    SalvageFile keep(Partition partition, long from, long to, ByteBuffer bytes);
+    SalvageFile keep(Partition partition, long from, long to, String suffix, ByteBuffer bytes);
 
     /** The full disks of the cluster, as far as this broker knows them. */
     default FullDisks fullDisks() {

@@ -112,7 +112,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         }
         List<Job> jobs = new ArrayList<>();
         for (Path file : files) {
-            jobs.add(new Job(SalvagedRecords.of(file), partition == null ? partitionOf(file) : partition));
+            jobs.add(new Job(SalvagedRecords.of(file, fromOffset), partition == null ? partitionOf(file) : partition));
         }
         try (Wire wire = connection.connect(clusters)) {
             ClusterMetadata metadata = wire.metadata(List.of(topic));
@@ -176,7 +176,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
                 .append('-')
                 .append(job.partition());
         if (records.firstOffset() >= 0) {
-            text.append("; the file has offsets ")
+            text.append(", from offsets ")
                     .append(records.firstOffset())
                     .append(" to ")
                     .append(records.lastOffset())
@@ -190,6 +190,11 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         leftOut(left, records.controls(), "control record", "");
         leftOut(left, records.aborted(), "record", " of aborted transactions");
         leftOut(left, records.unfinished(), "record", " of open transactions");
+        leftOut(
+                left,
+                records.outside(),
+                "record",
+                " outside the salvaged range" + (fromOffset > 0 ? " or below --from-offset" : ""));
         if (!left.isEmpty()) {
             screen.out().println("  skipped: " + String.join(", ", left));
         }
@@ -212,7 +217,6 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         private Codec codec = Codec.NONE;
         private long batchBytes;
         private long written;
-        private long passed;
         private long repeated;
 
         Writing(Wire wire, ClusterMetadata metadata, Job job) {
@@ -236,13 +240,18 @@ public final class SalvageProduceCommand implements Callable<Integer> {
         }
 
         void run() {
+            if (job.records().isBackup()) {
+                screen.printError(
+                        "Warning: skipped " + job.records().file()
+                                + ", which is a second copy of records that `kagami mirrors salvage` has saved."
+                                + " Produce the ledger's TAIL_SALVAGED files instead. If one was lost before that, give this file its name.");
+                return;
+            }
             try (ProduceJournal journal = openJournal()) {
                 journal.load(this::outcomeOf);
                 Predicate<RecordView> produced = journal.produced();
                 job.records().forEach((from, record) -> {
-                    if (record.offset() < fromOffset) {
-                        passed++;
-                    } else if (produced.test(record)) {
+                    if (produced.test(record)) {
                         repeated++;
                     } else if (yes) {
                         add(record, from.codec(), journal);
@@ -259,6 +268,10 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             }
             if (yes) {
                 printResult();
+            } else if (repeated > 0 && !json) {
+                screen.out()
+                        .println(
+                                "That leaves " + Numbers.of(job.records().count() - repeated, "record") + " to write.");
             }
         }
 
@@ -326,6 +339,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             map.put("abortedRecords", job.records().aborted());
             map.put("unfinishedRecords", job.records().unfinished());
             map.put("alreadyWritten", repeated);
+            map.put("tailBackup", job.records().isBackup());
             map.put("dryRun", !yes);
             map.put("written", written);
             map.put("firstOffset", Json.known(written == 0 ? -1 : writer.firstOffset()));
@@ -351,7 +365,7 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             journal.end(batch.size());
             batch.clear();
             batchBytes = 0;
-            double done = (double) (written + passed + repeated) / job.records().count();
+            double done = (double) (written + repeated) / job.records().count();
             panel.draw(List.of(Bar.of(done, BAR_WIDTH, screen.unicode()) + " " + Numbers.count(written) + " records to "
                     + writer));
         }

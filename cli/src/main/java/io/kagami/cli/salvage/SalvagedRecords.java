@@ -4,6 +4,7 @@ import io.kagami.cli.wire.Refused;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.MalformedRecords;
 import io.kagami.protocol.records.RecordView;
+import io.kagami.protocol.records.SalvageName;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -13,7 +14,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * The records of a file of raw batches that a reader of committed records would have seen: without control records, without those of
+ * The records of a file of raw batches that a reader of committed records would have seen in the salvaged range: without control records, without those of
  * aborted transactions, and without those of transactions that have no end in the file. The file is read whole before the first is shown.
  */
 final class SalvagedRecords {
@@ -34,6 +35,10 @@ final class SalvagedRecords {
 
     private final Path file;
     private final Map<Long, List<Hidden>> hidden = new HashMap<>();
+    private final SalvageName name;
+    private long fromOffset;
+    private long toOffset = Long.MAX_VALUE;
+    private long outside;
     private long count;
     private long controls;
     private long aborted;
@@ -43,15 +48,38 @@ final class SalvagedRecords {
     private long firstMs = Long.MAX_VALUE;
     private long lastMs = -1;
 
-    private SalvagedRecords(Path file) {
+    private SalvagedRecords(Path file, long fromOffset) {
         this.file = file;
+        this.name = SalvageName.parse(String.valueOf(file.getFileName()));
+        this.fromOffset = fromOffset;
     }
 
     /** @throws Refused when the file cannot be read, or is torn or damaged */
-    static SalvagedRecords of(Path file) {
-        SalvagedRecords records = new SalvagedRecords(file);
+    static SalvagedRecords of(Path file, long fromOffset) {
+        SalvagedRecords records = new SalvagedRecords(file, fromOffset);
+        records.applyNamedRange();
         records.learn();
         return records;
+    }
+
+    /** A quarantined batch is alone in its file. If its base offset is wrong, it misses the named range, or is that range shifted. */
+    private void applyNamedRange() {
+        long[] batches = new long[1];
+        boolean[] misplaced = new boolean[1];
+        SalvagedBatches.read(file, batch -> {
+            batches[0]++;
+            misplaced[0] = batch.lastOffset() < name.fromOffset()
+                    || batch.baseOffset() >= name.toOffset()
+                    || batch.lastOffset() + 1 - batch.baseOffset() == name.toOffset() - name.fromOffset();
+        });
+        if (batches[0] > 1 || !misplaced[0]) {
+            fromOffset = Math.max(fromOffset, name.fromOffset());
+            toOffset = name.toOffset();
+        }
+    }
+
+    private boolean isSelected(RecordView record) {
+        return fromOffset <= record.offset() && record.offset() < toOffset;
     }
 
     private void learn() {
@@ -63,12 +91,16 @@ final class SalvagedRecords {
             }
             long[] here = new long[1];
             read(batch, record -> {
+                if (!isSelected(record)) {
+                    outside++;
+                    return;
+                }
                 here[0]++;
+                firstOffset = firstOffset < 0 ? record.offset() : firstOffset;
+                lastOffset = record.offset();
                 firstMs = Math.min(firstMs, record.timestamp());
                 lastMs = Math.max(lastMs, record.timestamp());
             });
-            firstOffset = firstOffset < 0 ? batch.baseOffset() : firstOffset;
-            lastOffset = batch.lastOffset();
             count += here[0];
             if (batch.transactional()) {
                 open.computeIfAbsent(batch.producerId(), id -> new Open(batch.baseOffset())).records += here[0];
@@ -78,7 +110,7 @@ final class SalvagedRecords {
             unfinished += transaction.records;
             hide(producer, new Hidden(transaction.from, Long.MAX_VALUE));
         });
-        count -= aborted + unfinished;
+        count = isBackup() ? 0 : count - aborted - unfinished;
     }
 
     private void end(BatchView batch, Map<Long, Open> open) {
@@ -104,16 +136,21 @@ final class SalvagedRecords {
         }
     }
 
-    /** In order, with the batch that each is in. */
+    /** In order, with the batch that each is in. A backup has none to produce. */
     void forEach(BiConsumer<BatchView, RecordView> consumer) {
         SalvagedBatches.read(file, batch -> {
-            boolean counts = !batch.control()
+            boolean counts = !isBackup()
+                    && !batch.control()
                     && (!batch.transactional()
                             || hidden.getOrDefault(batch.producerId(), List.of()).stream()
                                     .noneMatch(range ->
                                             range.from() <= batch.baseOffset() && batch.baseOffset() < range.to()));
             if (counts) {
-                read(batch, record -> consumer.accept(batch, record));
+                read(batch, record -> {
+                    if (isSelected(record)) {
+                        consumer.accept(batch, record);
+                    }
+                });
             }
         });
     }
@@ -125,6 +162,15 @@ final class SalvagedRecords {
     /** Records that {@link #forEach} shows. */
     long count() {
         return count;
+    }
+
+    boolean isBackup() {
+        return name.backup();
+    }
+
+    /** Records outside the salvaged range, or below the requested offset. */
+    long outside() {
+        return outside;
     }
 
     long controls() {

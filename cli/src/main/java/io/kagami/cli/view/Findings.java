@@ -5,14 +5,16 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 
-/** The findings of an {@link Answer}. Each is printed once with its subjects, and however many there are of one kind, every other kind is shown. */
+/** The findings of an {@link Answer}. Each is printed once with its subjects, and however many there are of one kind, every other kind is shown, except a minor one. */
 public final class Findings {
     private static final int SHOWN_PER_KIND = 10;
     private static final int SHORTENED_LINES = 3;
@@ -30,6 +32,9 @@ public final class Findings {
 
     /** The subjects by kind and finding. */
     private final Map<String, Map<Finding, Set<Subject>>> kinds = new LinkedHashMap<>();
+
+    private final Map<String, String> summaries = new LinkedHashMap<>();
+    private final Set<String> minor = new LinkedHashSet<>();
 
     private Set<String> all = Set.of();
     private String mirror;
@@ -71,6 +76,16 @@ public final class Findings {
         put(notice.code(), Finding.of("Warning: ", notice.text(), notice), null, null);
     }
 
+    /** Puts a kind first. Unless all findings fit, the summary replaces those of that kind, and is never shortened. */
+    public void setUrgent(String kind, String summary) {
+        summaries.put(kind, summary);
+    }
+
+    /** Lets a kind give up its rows to the urgent ones. */
+    public void setMinor(String kind) {
+        minor.add(kind);
+    }
+
     private void put(String kind, Finding finding, String subject, String topic) {
         Set<Subject> subjects = kinds.computeIfAbsent(kind, key -> new LinkedHashMap<>())
                 .computeIfAbsent(finding, key -> new LinkedHashSet<>());
@@ -87,35 +102,67 @@ public final class Findings {
         }));
     }
 
-    /** Exceeds the rows only if there are more kinds than rows. */
+    /** Exceeds the rows only if the summaries and one line of each other kind do. */
     List<String> lines(Screen screen, int rows) {
-        List<List<List<String>>> wrapped = kinds.values().stream()
-                .map(texts -> texts.entrySet().stream()
+        if (summaries.isEmpty()) {
+            return fit(screen, wrapKinds(screen, kinds.keySet().stream()), count(kinds.keySet()), rows);
+        }
+        List<String> others = kinds.keySet().stream()
+                .filter(kind -> !summaries.containsKey(kind))
+                .toList();
+        List<String> whole = select(
+                wrapKinds(screen, Stream.concat(summaries.keySet().stream(), others.stream())),
+                count(kinds.keySet()),
+                SHOWN_PER_KIND,
+                Integer.MAX_VALUE);
+        if (Answer.height(screen, whole) <= rows) {
+            return whole;
+        }
+        List<String> lines = new ArrayList<>();
+        summaries.values().forEach(text -> lines.addAll(Answer.hanging(screen, "- ", Printable.text(text))));
+        lines.addAll(fit(
+                screen,
+                wrapKinds(screen, others.stream().filter(kind -> !minor.contains(kind))),
+                count(others),
+                rows - Answer.height(screen, lines)));
+        return lines;
+    }
+
+    private int count(Collection<String> selected) {
+        return selected.stream().mapToInt(kind -> kinds.get(kind).size()).sum();
+    }
+
+    private List<List<List<String>>> wrapKinds(Screen screen, Stream<String> selected) {
+        return selected.map(kind -> kinds.getOrDefault(kind, Map.of()).entrySet().stream()
                         .limit(SHOWN_PER_KIND)
                         .map(finding -> wrap(screen, finding.getKey(), finding.getValue()))
                         .toList())
                 .toList();
+    }
+
+    /** @param total includes the findings that are already left out */
+    private static List<String> fit(Screen screen, List<List<List<String>>> wrapped, int total, int rows) {
         for (int perKind = SHOWN_PER_KIND; perKind > 0; perKind--) {
-            List<String> lines = select(wrapped, perKind, Integer.MAX_VALUE);
+            List<String> lines = select(wrapped, total, perKind, Integer.MAX_VALUE);
             if (Answer.height(screen, lines) <= rows) {
                 return lines;
             }
         }
         for (int linesEach = SHORTENED_LINES; linesEach > 1; linesEach--) {
-            List<String> lines = select(wrapped, 1, linesEach);
+            List<String> lines = select(wrapped, total, 1, linesEach);
             if (Answer.height(screen, lines) <= rows) {
                 return lines;
             }
         }
-        return select(wrapped, 1, 1);
+        return select(wrapped, total, 1, 1);
     }
 
-    private List<String> select(List<List<List<String>>> wrapped, int perKind, int linesEach) {
+    private static List<String> select(List<List<List<String>>> wrapped, int total, int perKind, int linesEach) {
         List<List<String>> shown =
                 wrapped.stream().flatMap(kind -> kind.stream().limit(perKind)).toList();
         List<String> lines = new ArrayList<>();
         shown.forEach(finding -> lines.addAll(shorten(finding, linesEach)));
-        int omitted = kinds.values().stream().mapToInt(Map::size).sum() - shown.size();
+        int omitted = total - shown.size();
         if (omitted > 0) {
             lines.add("... and " + Numbers.count(omitted) + " more like these; see --verbose or --json");
         } else if (shown.stream().anyMatch(finding -> finding.size() > linesEach)) {

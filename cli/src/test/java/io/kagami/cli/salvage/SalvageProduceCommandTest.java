@@ -260,4 +260,36 @@ class SalvageProduceCommandTest {
         assertThat(shell.err()).contains("is incomplete");
         assertThat(partitions.stored).isEmpty();
     }
+
+    @ParameterizedTest
+    @CsvSource({
+        "AAAAAAAAAAEAAAAAAAAAAg-0-13, 0, abc",
+        "AAAAAAAAAAEAAAAAAAAAAg-0-13, 11, bc",
+        "AAAAAAAAAAEAAAAAAA-1-2-11-13-1234567890123456, 0, bc",
+        "AAAAAAAAAAEAAAAAAAAAAg-12-16-handover7, 0, cde",
+        "AAAAAAAAAAEAAAAAAAAAAg-10-16-tailbackup, 0, ''",
+        "orders-2027-11-12, 0, abcde"
+    })
+    void onlyTheNamedRangeIsCountedAndWritten(String name, String fromOffset, String expected) throws IOException {
+        bytes.reset();
+        records(10, 1, "a", "b", "c", "d", "e");
+        end(15, 1, true);
+        file = Files.write(file.resolveSibling(name + ".batches"), bytes.toByteArray());
+
+        assertThat(produce("--json", "--from-offset", fromOffset)).isZero();
+        assertThat(shell.out()).contains("\"records\": " + expected.length() + ",");
+        assertThat(produce("--yes", "--from-offset", fromOffset)).isZero();
+        assertThat(String.join("", partitions.stored).replace("1 1010 null=", ""))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0-12, 2", "11-14, 3", "500-510, 3"})
+    void aSingleBatchIsWrittenWholeOnlyIfItsOffsetIsWrong(String range, int expected) throws IOException {
+        bytes.reset();
+        records(10, 0, "a", "b", "c");
+        file = Files.write(file.resolveSibling("AAAAAAAAAAEAAAAAAAAAAg-" + range + ".batches"), bytes.toByteArray());
+        assertThat(produce("--yes")).isZero();
+        assertThat(partitions.stored).hasSize(expected);
+    }
 }

@@ -125,9 +125,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.forwards = new ForwardCommand(mirror, term, source, leaders, stops::cancelDrains);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
-        this.pushes = new Pushes(mirror, term, source, peers, syncs);
+        this.pushes = new Pushes(mirror, term, source, peers, syncs, tails);
         this.operations = new Operations(mirror, term, this::command);
-        this.descriptions = new Descriptions(mirror, source, receipts);
+        this.descriptions = new Descriptions(mirror, source, receipts, tails::sourceEnds);
     }
 
     public void begin(LagStore.Checkpoint storedLag, Map<String, ByteBuffer> coveredRows) {

@@ -76,6 +76,21 @@ public interface PushCalls {
     /** Saves the next of the target's records that this cluster lacks, with a ledger entry. */
     CompletionStage<SalvageStep> salvage(MirrorPartition partition, Target target, long fromOffset);
 
+    /** @param backedUp the records of the saved tail, which {@code salvaged} does not count */
+    record BackupStep(SalvageStep salvaged, long backedUp) {
+        public static BackupStep of(SalvageStep salvaged) {
+            return new BackupStep(salvaged, 0);
+        }
+
+        public BackupStep then(BackupStep next) {
+            return new BackupStep(salvaged.then(next.salvaged), backedUp + next.backedUp);
+        }
+    }
+
+    /** As {@link #salvage}, but the records of the saved tail go to backup files. Requires format version 9. */
+    CompletionStage<BackupStep> salvageWithBackup(
+            MirrorPartition partition, Target target, long fromOffset, TailRange saved);
+
     /**
      * Omits the partitions that the node does not lead.
      *

@@ -152,8 +152,9 @@ public interface LocalPartitions {
      *
      * @param from first offset that the batch stands for
      * @param to where the log goes on
+     * @param suffix follows the offsets in the file's name; usually empty
      */
-    CompletionStage<Salvaged> keep(MirrorPartition partition, long from, long to, ByteBuffer batch);
+    CompletionStage<Salvaged> keep(MirrorPartition partition, long from, long to, String suffix, ByteBuffer batch);
 
     /** Times of the records from the offset on, for a person to judge by; empty when they are not known. */
     CompletionStage<Optional<Times>> times(MirrorPartition partition, long from);

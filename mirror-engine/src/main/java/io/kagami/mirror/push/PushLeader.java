@@ -148,7 +148,18 @@ public final class PushLeader implements PushCalls {
     @Override
     public CompletionStage<PushCalls.SalvageStep> salvage(
             MirrorPartition partition, PushCalls.Target target, long fromOffset) {
-        return new TargetSurvey(context, partition, target).salvage(fromOffset);
+        return new TargetSurvey(context, partition, target)
+                .salvage(fromOffset, batch -> false)
+                .thenApply(PushCalls.BackupStep::salvaged);
+    }
+
+    @Override
+    public CompletionStage<PushCalls.BackupStep> salvageWithBackup(
+            MirrorPartition partition, PushCalls.Target target, long fromOffset, PushCalls.TailRange saved) {
+        return new TargetSurvey(context, partition, target)
+                .salvage(
+                        fromOffset,
+                        batch -> batch.lastOffset() < saved.toOffset() && RemoteSalvage.isInTail(batch, saved));
     }
 
     @Override

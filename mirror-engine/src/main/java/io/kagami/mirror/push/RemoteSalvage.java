@@ -9,6 +9,7 @@ import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.records.BatchView;
 import io.kagami.protocol.records.PlainBatches;
+import io.kagami.protocol.records.SalvageName;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +40,7 @@ record RemoteSalvage(PushContext context, MirrorPartition id) {
     }
 
     /** A mirrored record that retention or compaction has removed here is not missing. */
-    private static boolean isInTail(BatchView batch, TailRange range) {
+    static boolean isInTail(BatchView batch, TailRange range) {
         return batch.lastOffset() >= range.commonOffset()
                 || range.aborted().stream()
                         .anyMatch(open ->
@@ -74,9 +75,13 @@ record RemoteSalvage(PushContext context, MirrorPartition id) {
         batches.forEach(batch -> bytes.put(PlainBatches.committed(batch)));
         long first = batches.get(0).baseOffset();
         long last = batches.get(batches.size() - 1).lastOffset();
-        return context.mirror().local().keep(id, first, last + 1, bytes.flip()).thenCompose(file -> context.mirror()
-                .ledger()
-                .add(id.ledgerEntry(
-                        context.flow().loop().nowMs(), kind, first, last, mark, file.bytes(), action, file)));
+        String suffix = kind == LedgerEntry.Kind.TAIL_BACKUP ? SalvageName.BACKUP_SUFFIX : "";
+        return context.mirror()
+                .local()
+                .keep(id, first, last + 1, suffix, bytes.flip())
+                .thenCompose(file -> context.mirror()
+                        .ledger()
+                        .add(id.ledgerEntry(
+                                context.flow().loop().nowMs(), kind, first, last, mark, file.bytes(), action, file)));
     }
 }

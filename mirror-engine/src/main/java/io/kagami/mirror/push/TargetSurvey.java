@@ -7,6 +7,7 @@ import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.peer.PushCalls.BackupStep;
 import io.kagami.mirror.peer.PushCalls.HistoryStep;
 import io.kagami.mirror.peer.PushCalls.SalvageStep;
 import io.kagami.mirror.peer.PushCalls.Survey;
@@ -23,6 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /** Finds how a partition of the target relates to this cluster's before a push, and salvages what only the target has. Used on the mirror's loop only. */
@@ -218,12 +220,16 @@ final class TargetSurvey {
         });
     }
 
-    /** History that this cluster has deleted gets files of its own, because an operator would not produce it again. */
-    CompletableFuture<SalvageStep> salvage(long from) {
+    /** History that this cluster has deleted and batches that are already saved get files of their own, because an operator must not produce them again. */
+    CompletableFuture<BackupStep> salvage(long from, Predicate<BatchView> saved) {
         return history().thenCompose(history -> {
             long shared = history.known().confirmedOffset();
             long historyEnd = Math.min(shared, context.log(id).view().startOffset());
+            String what = from < historyEnd
+                    ? "the target's records below this cluster's log start offset"
+                    : "the target's records that this cluster does not have at these offsets";
             AtomicLong records = new AtomicLong();
+            AtomicLong backedUp = new AtomicLong();
             CompletableFuture<Result> step = context.comparer()
                     .step(
                             pair(history, shared),
@@ -231,33 +237,39 @@ final class TargetSurvey {
                             from < historyEnd ? historyEnd : log.endOffset(),
                             LogComparer.FETCH_BYTES,
                             batches -> {
-                                records.set(RemoteSalvage.records(batches));
-                                return batches.isEmpty()
-                                        ? completedFuture(null)
-                                        : keep(
-                                                batches,
-                                                from < historyEnd
-                                                        ? "records below this cluster's log start offset"
-                                                        : "records that this cluster does not have at these offsets");
+                                List<BatchView> again =
+                                        batches.stream().filter(saved).toList();
+                                List<BatchView> unsaved =
+                                        batches.stream().filter(saved.negate()).toList();
+                                backedUp.set(RemoteSalvage.records(again));
+                                records.set(RemoteSalvage.records(unsaved));
+                                return keep(
+                                                again,
+                                                LedgerEntry.Kind.TAIL_BACKUP,
+                                                "a second copy of the target's TAIL_SALVAGED records")
+                                        .thenAcceptBoth(
+                                                keep(unsaved, LedgerEntry.Kind.TARGET_SALVAGED, what),
+                                                (backup, salvaged) -> {});
                             });
-            return step.thenApply(result -> new SalvageStep(
-                    result.nextOffset(),
-                    records.get(),
-                    result.difference() == null
-                            ? shared
-                            : Math.min(shared, RecordComparison.offsetOf(result.difference()))));
+            return step.thenApply(result -> new BackupStep(
+                    new SalvageStep(
+                            result.nextOffset(),
+                            records.get(),
+                            result.difference() == null
+                                    ? shared
+                                    : Math.min(shared, RecordComparison.offsetOf(result.difference()))),
+                    backedUp.get()));
         });
     }
 
     /** On a reader thread. */
-    private CompletionStage<?> keep(List<BatchView> batches, String what) {
+    private CompletionStage<LedgerEntry> keep(List<BatchView> batches, LedgerEntry.Kind kind, String what) {
+        if (batches.isEmpty()) {
+            return completedFuture(null);
+        }
         long mark = target.topicId().getLeastSignificantBits()
                 ^ batches.get(batches.size() - 1).lastOffset();
         return new RemoteSalvage(context, id)
-                .keep(
-                        batches,
-                        LedgerEntry.Kind.TARGET_SALVAGED,
-                        mark,
-                        "saved the target's " + what + ", before its topic is recreated");
+                .keep(batches, kind, mark, "saved " + what + ", before its topic is recreated");
     }
 }

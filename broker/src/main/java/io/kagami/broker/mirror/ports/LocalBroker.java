@@ -267,8 +267,10 @@ public final class LocalBroker implements LocalPartitions {
     }
 
     @Override
-    public CompletionStage<Salvaged> keep(MirrorPartition partition, long from, long to, ByteBuffer batch) {
-        return on(partition, local -> salvage.keep(local, from, to, batch).thenApply(this::salvaged));
+    public CompletionStage<Salvaged> keep(
+            MirrorPartition partition, long from, long to, String suffix, ByteBuffer batch) {
+        return on(
+                partition, local -> salvage.keep(local, from, to, suffix, batch).thenApply(this::salvaged));
     }
 
     private Salvaged salvaged(SalvageFile file) {

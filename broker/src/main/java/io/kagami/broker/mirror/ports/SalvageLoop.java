@@ -40,8 +40,8 @@ public final class SalvageLoop implements AutoCloseable {
     }
 
     /** As {@link #copy}, of bytes that are not in the log. */
-    CompletableFuture<SalvageFile> keep(Partition partition, long from, long to, ByteBuffer bytes) {
-        return run(partition, () -> partitions.keep(partition, from, to, bytes));
+    CompletableFuture<SalvageFile> keep(Partition partition, long from, long to, String suffix, ByteBuffer bytes) {
+        return run(partition, () -> partitions.keep(partition, from, to, suffix, bytes));
     }
 
     private <T> CompletableFuture<T> run(Partition partition, Supplier<T> work) {

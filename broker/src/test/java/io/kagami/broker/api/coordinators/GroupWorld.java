@@ -251,7 +251,7 @@ final class GroupWorld implements AutoCloseable {
         }
 
         @Override
-        public SalvageFile keep(Partition partition, long from, long to, ByteBuffer bytes) {
+        public SalvageFile keep(Partition partition, long from, long to, String suffix, ByteBuffer bytes) {
             throw new UnsupportedOperationException("there are no files here");
         }
     }

@@ -5,6 +5,7 @@ import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.MirrorSummary;
+import io.kagami.cli.view.Numbers;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.protocol.ForwardedTopic;
@@ -58,8 +59,9 @@ public final class MirrorScreen {
     /** @param ledgerCommand lists the mirror's entries of the loss ledger */
     public Answer answer(Screen screen, String ledgerCommand) {
         Answer answer = summary.answer(screen, !outage);
+        LastCopies lastCopies = new LastCopies(mirror, topics);
+        addRisk(answer, lastCopies.tailRecords());
         if (isMirroring()) {
-            answer.fact("Records at risk", LossFacts.records(Outage.loss(mirror, !health.isConnected())));
             LossFacts.addOffsets(answer, Stream.ofNullable(health.offsetsAgeMs()));
             CutFacts.addStatus(answer, health.cut());
         }
@@ -94,9 +96,20 @@ public final class MirrorScreen {
             answer.verdict(Outage.NO_QUORUM);
         }
         addFindings(answer.findings());
+        lastCopies.rank(answer.findings(), screen.context().get().withMirror(mirror.mirror()));
         MirrorRows.ledgerEntries(mirror)
                 .ifPresent(text -> answer.findings().add("ledger", null, text + "; run `" + ledgerCommand + "`"));
         return answer;
+    }
+
+    private void addRisk(Answer answer, long tailRecords) {
+        String tail = Numbers.count(tailRecords) + " of stopped topics";
+        if (isMirroring()) {
+            String mirrored = LossFacts.records(Outage.loss(mirror, !health.isConnected()));
+            answer.fact("Records at risk", tailRecords == 0 ? mirrored : tail + "; of mirrored topics: " + mirrored);
+        } else if (tailRecords > 0) {
+            answer.fact("Records at risk", tail + ", which only the source has");
+        }
     }
 
     private boolean hasOwnCause(Notice notice) {
@@ -124,6 +137,7 @@ public final class MirrorScreen {
         }
         if (!outage) {
             MirrorRows.oldEnds(mirror).ifPresent(text -> findings.add("lag", null, text));
+            findings.setMinor("lag");
         }
         MirrorRows.leftOut(mirror).forEach(text -> findings.add(text, null, text));
         MirrorRows.drains(mirror).forEach(text -> findings.add(MirrorSync.DRAIN, null, text));

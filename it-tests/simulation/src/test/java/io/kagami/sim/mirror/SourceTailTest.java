@@ -9,6 +9,7 @@ import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.records.SalvageName;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.cut.StopKiller;
 import io.kagami.sim.disk.SimFileSystem;
@@ -105,9 +106,13 @@ class SourceTailTest {
 
     /** The offsets in the ledger's files, in the ledger's order. */
     private List<Long> saved(int partition) {
+        return saved(LedgerEntry.Kind.TAIL_SALVAGED, partition);
+    }
+
+    private List<Long> saved(LedgerEntry.Kind kind, int partition) {
         List<Long> offsets = new ArrayList<>();
         for (LedgerEntry entry : world.operator.ledger()) {
-            if (entry.kind() == LedgerEntry.Kind.TAIL_SALVAGED && entry.partition() == partition) {
+            if (entry.kind() == kind && entry.partition() == partition) {
                 try (SimFileSystem files =
                         world.world.node(entry.salvaged().broker()).machine().files()) {
                     MemoryRecords file = MemoryRecords.readableRecords(ByteBuffer.wrap(
@@ -323,6 +328,55 @@ class SourceTailTest {
 
             salvageByCli();
             assertThat(saved(0)).isEqualTo(LongStream.range(5, 17).boxed().toList());
+        });
+    }
+
+    @Test
+    void aPushKeepsTheSavedTailApartAfterARestart() {
+        simulate(3, () -> {
+            mirror();
+            failOver();
+            write(0, 3);
+            assertTail(3);
+            assertThat(world.operator.status("t0", 0).sourceOffset()).isEqualTo(8);
+            ok(world.operator.salvage("t0"));
+            write(0, 2);
+            write(1, 1);
+            world.crash(false);
+            assertTail(3);
+
+            assertThat(codes(ok(world.operator.push("t0", Permit.RECREATE))))
+                    .contains(StatusCode.PUSH_BACKED_UP, StatusCode.PUSH_SALVAGED);
+            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0))
+                    .containsExactly(5L, 6L, 7L)
+                    .isEqualTo(saved(0));
+            assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 0)).containsExactly(8L, 9L);
+            assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 1)).containsExactly(5L);
+            assertThat(world.operator.ledger())
+                    .filteredOn(
+                            entry -> SalvageName.parse(entry.salvaged().path().replaceAll(".*/", ""))
+                                    .backup())
+                    .extracting(LedgerEntry::kind)
+                    .containsExactly(LedgerEntry.Kind.TAIL_BACKUP);
+            assertThat(world.operator.status("t0", 0).sourceOffset()).isEqualTo(-1);
+        });
+    }
+
+    @Test
+    void aPushDoesNotTakeOtherRecordsAtSavedOffsetsForABackup() {
+        simulate(1, () -> {
+            mirror();
+            failOver();
+            write(0, 3);
+            assertTail(3);
+            ok(world.operator.salvage("t0"));
+            world.source.topics.remove("t0");
+            world.source.create("t0", 2);
+            write(0, 8);
+
+            ok(world.operator.push("t0", Permit.RECREATE));
+            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0)).isEmpty();
+            assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 0)).hasSize(8);
         });
     }
 }

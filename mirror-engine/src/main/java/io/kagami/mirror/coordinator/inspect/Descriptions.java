@@ -32,6 +32,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -48,11 +49,18 @@ public final class Descriptions {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Receipts receipts;
+    private final Function<LocalTopic, Map<Integer, Long>> endsSinceStop;
 
-    public Descriptions(MirrorContext mirror, SourceCluster source, Receipts receipts) {
+    /** @param endsSinceStop the source's end offsets, by partition, where they have changed since a topic's stop */
+    public Descriptions(
+            MirrorContext mirror,
+            SourceCluster source,
+            Receipts receipts,
+            Function<LocalTopic, Map<Integer, Long>> endsSinceStop) {
         this.mirror = mirror;
         this.source = source;
         this.receipts = receipts;
+        this.endsSinceStop = endsSinceStop;
     }
 
     /** @param notes about the mirror as a whole */
@@ -139,20 +147,24 @@ public final class Descriptions {
     private MirrorTopicDescription topic(LocalTopic topic, List<PartitionStatus> parts, boolean withPartitions) {
         boolean stopped = topic.role().isStopped() && parts.stream().allMatch(part -> part.phase() == Phase.STOPPED);
         StartOffsets starts = withPartitions ? LeftOutRanges.of(mirror, topic, parts) : StartOffsets.NONE;
+        Map<Integer, Long> ends = endsSinceStop.apply(topic);
         return new MirrorTopicDescription(
                 topic.name(),
                 topic.topicId(),
                 String.valueOf(topic.role().desired()),
                 stopped ? List.of() : source.mirrors().path(topic.name()),
                 withPartitions
-                        ? parts.stream().map(part -> partition(part, starts)).toList()
+                        ? parts.stream()
+                                .map(part -> partition(part, starts, ends))
+                                .toList()
                         : List.of());
     }
 
     /** The summary that the views compute from the description of a mirrored topic with these partitions. */
     TopicSummary summary(LocalTopic topic, List<PartitionStatus> parts) {
-        List<MirrorPartitionDescription> partitions =
-                parts.stream().map(part -> partition(part, StartOffsets.NONE)).toList();
+        List<MirrorPartitionDescription> partitions = parts.stream()
+                .map(part -> partition(part, StartOffsets.NONE, Map.of()))
+                .toList();
         return TopicSummary.of(
                 new MirrorTopicDescription(topic.name(), topic.topicId(), null, List.of(), partitions),
                 TopicSummary.Role.MIRRORED,
@@ -167,7 +179,8 @@ public final class Descriptions {
                 : FailoverLosses.of(receipt);
     }
 
-    private MirrorPartitionDescription partition(PartitionStatus part, StartOffsets starts) {
+    private MirrorPartitionDescription partition(PartitionStatus part, StartOffsets starts, Map<Integer, Long> ends) {
+        Long endSinceStop = ends.get(part.id().partition());
         FetchStatus fetch = part.fetch();
         PartitionState state = part.reportedState();
         long lag = fetch.lag();
@@ -175,13 +188,13 @@ public final class Descriptions {
                 part.id().partition(),
                 part.stateName(),
                 fetch.sourceStart(),
-                fetch.sourceEnd().offset(),
+                endSinceStop == null ? fetch.sourceEnd().offset() : endSinceStop,
                 part.log().map(Position::startOffset).orElse(-1L),
                 part.log().map(Position::highWatermark).orElse(-1L),
                 lag,
                 lag <= 0 ? lag : part.log().map(log -> bytes(lag, log)).orElse(-1L),
                 lag <= 0 ? lag : ageMs(fetch.caughtUpAtMs()),
-                ageMs(fetch.sourceEnd().measuredAtMs()),
+                endSinceStop == null ? ageMs(fetch.sourceEnd().measuredAtMs()) : -1,
                 fetch.mirroredBytes(),
                 state == null ? 0 : state.retryAttempt(),
                 part.text(),

@@ -358,7 +358,7 @@ public final class ReadinessCheck {
 
     /** A finding names only its first few subjects, so they must be those that describe lists first. */
     private List<LocalTopic> worstFirst(Map<At, PartitionStatus> reported) {
-        Descriptions descriptions = new Descriptions(mirror, source, receipts);
+        Descriptions descriptions = new Descriptions(mirror, source, receipts, topic -> Map.of());
         Map<TopicSummary, LocalTopic> ranked = new TreeMap<>(TopicSummary.WORST_FIRST);
         active.forEach(topic -> ranked.put(descriptions.summary(topic, partitions(topic, reported)), topic));
         return List.copyOf(ranked.values());

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.tail.Tails;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.PushProgress;
@@ -56,7 +57,8 @@ record PushPeers(
         TargetLogs logs,
         TargetGroups groups,
         TargetReaders readers,
-        Syncs syncs) {
+        Syncs syncs,
+        Tails tails) {
     static final long POLL_MS = 200;
 
     /** How long a step of a command is retried. It covers an election on either cluster. */

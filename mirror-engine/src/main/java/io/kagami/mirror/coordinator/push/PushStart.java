@@ -12,6 +12,7 @@ import io.kagami.mirror.core.push.TargetMemory.Recreation;
 import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
+import io.kagami.mirror.peer.PushCalls.BackupStep;
 import io.kagami.mirror.peer.PushCalls.SalvageStep;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -106,19 +107,29 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
                 .orElse(completedFuture(last.readers()));
     }
 
-    private CompletableFuture<SalvageStep> salvage(MirrorPartition id, PushCalls.Target target) {
+    /** @param saved the partition's saved tail, or null */
+    private CompletableFuture<BackupStep> salvage(
+            MirrorPartition id, PushCalls.Target target, PushCalls.TailRange saved) {
         TargetLog log = target.log();
         if (log.isEmpty()) {
             return retry(() -> peers.atLeader(id, leader -> leader.survey(id, target)))
-                    .thenApply(survey ->
-                            new SalvageStep(log.endOffset(), 0, survey.start().verifiedOffset()));
+                    .thenApply(survey -> BackupStep.of(
+                            new SalvageStep(log.endOffset(), 0, survey.start().verifiedOffset())));
         }
         return peers.flow()
                 .iterate(
-                        new SalvageStep(log.startOffset(), 0, log.endOffset()),
-                        sum -> sum.nextOffset() >= log.endOffset(),
-                        sum -> retry(() -> peers.atLeader(id, leader -> leader.salvage(id, target, sum.nextOffset())))
+                        BackupStep.of(new SalvageStep(log.startOffset(), 0, log.endOffset())),
+                        sum -> sum.salvaged().nextOffset() >= log.endOffset(),
+                        sum -> retry(() ->
+                                        salvageStep(id, target, sum.salvaged().nextOffset(), saved))
                                 .thenApply(sum::then));
+    }
+
+    private CompletableFuture<BackupStep> salvageStep(
+            MirrorPartition id, PushCalls.Target target, long from, PushCalls.TailRange saved) {
+        return saved != null && saved.sourceTopicId().equals(target.topicId())
+                ? peers.atLeader(id, leader -> leader.salvageWithBackup(id, target, from, saved))
+                : peers.atLeader(id, leader -> leader.salvage(id, target, from)).thenApply(BackupStep::of);
     }
 
     /** Completes with the offset below which each partition is equal on both clusters. */
@@ -126,14 +137,27 @@ record PushStart(PushPeers peers, Operation operation, LocalTopic local) {
         if (!plan.recreates()) {
             return completedFuture(List.of());
         }
-        return peers.flow()
-                .each(
-                        peers.mirror()
-                                .partitionsOf(local)
-                                .subList(0, plan.logs().size()),
-                        PushPeers.PARTITIONS_AT_ONCE,
-                        id -> salvage(id, plan.partition(plan.logs().get(id.partition()))))
-                .thenApply(all -> {
+        return retry(() -> peers.tails().saved(local))
+                .thenCompose(saved -> peers.flow()
+                        .each(
+                                peers.mirror()
+                                        .partitionsOf(local)
+                                        .subList(0, plan.logs().size()),
+                                PushPeers.PARTITIONS_AT_ONCE,
+                                id -> salvage(
+                                        id,
+                                        plan.partition(plan.logs().get(id.partition())),
+                                        saved.get(id.partition()))))
+                .thenApply(steps -> {
+                    long backedUp =
+                            steps.stream().mapToLong(BackupStep::backedUp).sum();
+                    if (backedUp > 0) {
+                        plan.add(StatusCode.PUSH_BACKED_UP
+                                .of(backedUp)
+                                .with("mirror", peers.mirror().name()));
+                    }
+                    List<SalvageStep> all =
+                            steps.stream().map(BackupStep::salvaged).toList();
                     long records = all.stream().mapToLong(SalvageStep::records).sum();
                     if (records > 0) {
                         plan.add(StatusCode.PUSH_SALVAGED

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.coordinator.tail.Tails;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.Verdict;
@@ -49,7 +50,7 @@ public final class Pushes {
     private final PushPeers peers;
     private final PushStages stages;
 
-    public Pushes(MirrorContext mirror, int term, SourceCluster cluster, MirrorPeers nodes, Syncs syncs) {
+    public Pushes(MirrorContext mirror, int term, SourceCluster cluster, MirrorPeers nodes, Syncs syncs, Tails tails) {
         TargetClient client = new TargetClient(new Flow(mirror.executor()), cluster);
         this.peers = new PushPeers(
                 mirror,
@@ -59,7 +60,8 @@ public final class Pushes {
                 new TargetLogs(client),
                 new TargetGroups(client),
                 new TargetReaders(client),
-                syncs);
+                syncs,
+                tails);
         this.stages = new PushStages(peers);
     }
 

@@ -5,6 +5,7 @@ import io.kagami.mirror.coordinator.stop.Receipts;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -24,6 +25,8 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -63,6 +66,51 @@ public final class Tails {
         return isCopiedBack(topic)
                 ? 0
                 : stored.of(topic).values().stream().mapToLong(Tail::unsaved).sum();
+    }
+
+    /**
+     * The source's end offsets that supersede those of the stop, by partition. They are -1 where the source's log is deleted or no longer measured.
+     */
+    public Map<Integer, Long> sourceEnds(LocalTopic topic) {
+        Map<Integer, Long> ends = new TreeMap<>();
+        if (topic.role().isStopped() && isCopiedBack(topic)) {
+            IntStream.range(0, topic.partitions()).forEach(partition -> ends.put(partition, -1L));
+        } else if (topic.role().isStopped()) {
+            stored.of(topic)
+                    .forEach((partition, tail) -> ends.put(
+                            partition, tail.endOffset() == 0 && tail.commonOffset() > 0 ? -1 : tail.endOffset()));
+        }
+        return ends;
+    }
+
+    /** The saved ranges, by partition. They are measured again, because the source may have given their offsets to other records. */
+    public CompletableFuture<Map<Integer, TailRange>> saved(LocalTopic topic) {
+        if (!mirror.cluster().hasFormat9()) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        return stored.load().thenCompose(loaded -> {
+            Set<Integer> partitions = stored.of(topic).keySet();
+            return measure(partitions.isEmpty() ? List.of() : List.of(topic))
+                    .thenApply(readings -> readings.getOrDefault(topic.name(), List.of()).stream()
+                            .filter(reading -> partitions.contains(reading.key().partition()))
+                            .collect(Collectors.toMap(reading -> reading.key().partition(), this::savedRange)));
+        });
+    }
+
+    private TailRange savedRange(Reading reading) {
+        Receipt receipt = receipt(reading.topic());
+        if (reading.unknown() != null || receipt == null) {
+            throw new Refused(
+                    Errors.NETWORK_EXCEPTION.code(),
+                    "the saved tail cannot be compared with the target: "
+                            + Objects.requireNonNullElse(reading.unknown(), "the receipt is not loaded yet"));
+        }
+        Tail tail = reading.tail();
+        List<Receipt.AbortedTransaction> aborted = tail.commonOffset() > 0
+                ? receipt.partitions().get(reading.key().partition()).aborted()
+                : List.of();
+        return new TailRange(
+                tail.stopId(), reading.key().topicId(), tail.commonOffset(), aborted, 0, tail.savedOffset());
     }
 
     /** Whether the source's topic has received this cluster's records, by a push or a reverse mirror. */

@@ -59,6 +59,8 @@ public record LedgerEntry(
         UNREAD_DELETED,
         /** Records that only the source of a stopped topic has. The mark identifies the stop and the first batch. */
         TAIL_SALVAGED,
+        /** A second copy of {@code TAIL_SALVAGED} records, saved before a push recreated their topic. */
+        TAIL_BACKUP,
         /** Records that only the target of a push had, saved before its topic was recreated. */
         TARGET_SALVAGED
     }
