@@ -526,10 +526,15 @@ final class LocalPartition implements Replica {
                         truncation.applied(pending, remover.applyStored(pending.truncation()), this::flushed)));
     }
 
+    /** Whether a disk of the cluster is or recently was full. */
+    boolean needsSpace() {
+        return space.allowsDeletingMirroredRecords();
+    }
+
     @Override
     public CompletionStage<Long> deleteRecords(long beforeOffset) {
         return onLoop(() -> {
-            if (mode == Mode.MIRRORED && space.allowsDeletingMirroredRecords()) {
+            if (mode == Mode.MIRRORED && needsSpace()) {
                 refuseIfOffline();
                 refuseUnlessLeader();
             } else {

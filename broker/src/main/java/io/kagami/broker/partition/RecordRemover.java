@@ -22,11 +22,13 @@ import io.kagami.log.core.Removal.Reason;
 import io.kagami.log.core.Removal.Scope;
 import io.kagami.log.core.Removal.Shape;
 import io.kagami.log.repair.Donor;
+import io.kagami.mirror.core.config.HeldRecords;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
@@ -85,6 +87,9 @@ public final class RecordRemover {
             throw new IllegalArgumentException(partition + " has records up to offset " + extent.lastOffset()
                     + ", but their removal was prepared only below offset " + removal.announcedEnd());
         }
+        if (!extent.isEmpty() && removal.reason().holds().contains(Hold.LAST_COPY)) {
+            refuseIfHeld();
+        }
         if (removal.shape() == Shape.HEAD) {
             deleteBelow(Math.min(removal.offset(), bound(removal.reason())), removal.reason());
         } else if (everywhere) {
@@ -93,6 +98,14 @@ public final class RecordRemover {
             truncate(removal);
         }
         return Optional.empty();
+    }
+
+    /** A client would take a removal that a hold has limited for a complete one. */
+    private void refuseIfHeld() {
+        HeldRecords held = holds.heldFromClients(partition);
+        if (held.any()) {
+            throw new PolicyViolationException(held.afterStop().cause());
+        }
     }
 
     private Optional<Truncation> truncateEverywhere(Removal removal) {

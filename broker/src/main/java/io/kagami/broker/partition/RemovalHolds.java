@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.partition.LogUpkeep.Phases;
 import io.kagami.log.core.Hold;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.cut.CutHold;
 import java.util.Optional;
@@ -45,9 +46,23 @@ final class RemovalHolds {
             case BEYOND_CUT -> cut(partition).compactionOffset();
             case CUT_START -> cut(partition).startOffset();
             case SOURCE_MISTAKE -> isStartHeld(partition) ? partition.view().startOffset() : NONE;
+            case LAST_COPY ->
+                heldFromClients(partition).any() ? partition.view().startOffset() : NONE;
             case PUSH -> pushedEnd(partition);
             case FOLLOWERS -> partition.role().removalBound();
         };
+    }
+
+    /** Kafka Streams must be able to purge, and an operator to free a full disk. */
+    HeldRecords heldFromClients(LocalPartition partition) {
+        return image.get()
+                .topic(partition.topicId())
+                .filter(topic -> topic.mirror() != null
+                        && !topic.mirrored()
+                        && !RetentionRules.isRepartitionTopic(topic.name())
+                        && !partition.needsSpace())
+                .map(topic -> HeldRecords.marked(topic.configs()))
+                .orElse(HeldRecords.NONE);
     }
 
     private boolean followsSource(LocalPartition partition) {

@@ -16,6 +16,8 @@ public enum Hold {
     CUT_START,
     /** The source may have deleted these records by mistake, and no operator has accepted that. */
     SOURCE_MISTAKE,
+    /** A stopped topic has records that its source may have removed by mistake, and a client may only be part of a drill. */
+    LAST_COPY,
     /** The target of a push has not confirmed these records, and could miss a tombstone. */
     PUSH,
     /** A follower has not fetched these tombstones and transaction markers. */

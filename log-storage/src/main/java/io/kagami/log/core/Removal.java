@@ -34,7 +34,7 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
         SOURCE_COMPACTION(Scope.PARTITION, Hold.UNCOMMITTED, Hold.PUSH),
         /** A repair has found no intact copy. */
         DAMAGE(Scope.PARTITION),
-        DELETE_RECORDS(Scope.PARTITION, Hold.UNCOMMITTED),
+        DELETE_RECORDS(Scope.PARTITION, Hold.UNCOMMITTED, Hold.LAST_COPY),
         /** A mirror follows its source's log start offset. */
         SOURCE_DELETION(Scope.PARTITION, Hold.CUT_START, Hold.SOURCE_MISTAKE),
         /** The source's log starts where this log cannot continue. */

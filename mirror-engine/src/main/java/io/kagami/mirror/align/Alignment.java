@@ -57,6 +57,7 @@ public final class Alignment {
     private final LogTruncator truncator;
     private final TruncationPlanner planner;
     private final RetentionGaps gaps;
+    private final DeletionCheck deletions;
 
     private final TruncationGuard guard;
     private final RecopyCheck recopyCheck;
@@ -94,6 +95,7 @@ public final class Alignment {
             LeaderEvents events) {
         this.mirror = mirror;
         this.source = source;
+        this.deletions = deletions;
         this.divergence = new DivergenceFinder(mirror, source, probe);
         this.truncator = new LogTruncator(mirror);
 
@@ -550,7 +552,7 @@ public final class Alignment {
                     log,
                     run.ifCurrent(kept -> {
                         if (kept < common.common()) {
-                            planner.restoreAll(part, run.current(), log, kept, why.text(), () -> attempt(run, 1));
+                            restoreAll(run, log, kept, why, failed);
                         } else {
                             truncateTail.run();
                         }
@@ -558,6 +560,21 @@ public final class Alignment {
                     failed);
             recopyCheck.run(log, true, run.ifCurrent(reason -> reason.ifPresentOrElse(recopy, truncateTail)), failed);
         });
+    }
+
+    /** A recopy also drops what the source has deleted since the failover. A failed review holds those records for the next attempt. */
+    private void restoreAll(Run run, RecopyCheck.Log log, long kept, RecopyReason why, Consumer<String> failed) {
+        Runnable recopy =
+                () -> planner.restoreAll(run.part(), run.current(), log, kept, why.text(), () -> attempt(run, 1));
+        long sourceStart = log.common().sourceStart();
+        if (kept > 0 || sourceStart <= log.at().startOffset()) {
+            recopy.run();
+            return;
+        }
+        mirror.onLoop(
+                deletions.review(new DeletionCheck.Deletion(log.id(), 0, sourceStart, -1)),
+                run.ifCurrent(reviewed -> recopy.run()),
+                failure -> failed.accept(Texts.reason(failure)));
     }
 
     private void first(Run run, Position log, Optional<LastPosition> bound, int attempt) {

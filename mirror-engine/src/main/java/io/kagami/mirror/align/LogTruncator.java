@@ -9,6 +9,7 @@ import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.mirror.core.align.Salvaged;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.status.DeletionCheck.Mistake;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -44,8 +45,20 @@ final class LogTruncator {
      * @param rewindTo higher committed offsets are rewound to this one; -1 for no rewind
      * @param why the reason in the ledger entry
      * @param allReplicas whether to wait for out-of-sync replicas too
+     * @param mistake gets a ledger entry of its own, with the same salvage file
      */
-    record Plan(Removal removal, Extent reported, long mark, long rewindTo, String why, boolean allReplicas) {
+    record Plan(
+            Removal removal,
+            Extent reported,
+            long mark,
+            long rewindTo,
+            String why,
+            boolean allReplicas,
+            Optional<Mistake> mistake) {
+        Plan(Removal removal, Extent reported, long mark, long rewindTo, String why, boolean allReplicas) {
+            this(removal, reported, mark, rewindTo, why, allReplicas, Optional.empty());
+        }
+
         Kind kind() {
             return switch (removal.reason()) {
                 case SOURCE_TRUNCATION -> Kind.TRUNCATED;
@@ -138,9 +151,19 @@ final class LogTruncator {
                 abandon);
     }
 
-    /** Writes the salvage file and the ledger entry. */
+    /** Writes the salvage file and the ledger entries. A mistake needs no second entry if it has left no gap. */
     CompletionStage<LedgerEntry> save(PartitionAlignment part, Plan plan, Position at) {
-        return salvage(part, plan, at).thenCompose(salvaged -> mirror.ledger().add(entry(part, plan, at, salvaged)));
+        return salvage(part, plan, at).thenCompose(salvaged -> {
+            LedgerEntry entry = entry(part, plan, at, salvaged);
+            if (plan.mistake().isEmpty()) {
+                return mirror.ledger().add(entry);
+            }
+            CompletionStage<LedgerEntry> unread =
+                    mirror.ledger().add(plan.mistake().get().entry(entry.timeMs(), salvaged));
+            return plan.reported().isEmpty()
+                    ? unread
+                    : unread.thenCompose(added -> mirror.ledger().add(entry));
+        });
     }
 
     /** Retracts the entry of a cancelled truncation. A retention gap is a loss in any case, and a repeated run may follow a completed truncation. */

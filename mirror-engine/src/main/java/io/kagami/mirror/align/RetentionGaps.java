@@ -18,6 +18,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.DeletionCheck;
 import io.kagami.mirror.status.DeletionCheck.Deletion;
+import io.kagami.mirror.status.DeletionCheck.Mistake;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.RetentionCheck.Verdict;
 import io.kagami.protocol.records.RecordSlices;
@@ -25,8 +26,10 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
@@ -135,7 +138,7 @@ final class RetentionGaps {
         };
         mirror.onLoop(
                 deletions.findMistakeInCopyBack(new Deletion(gap.id(), 0, Math.min(gap.sourceStart(), handedOver), -1)),
-                gap.ifCurrent(mistake -> mistake.ifPresentOrElse(keep, delete)),
+                gap.ifCurrent(mistake -> mistake.map(Mistake::cause).ifPresentOrElse(keep, delete)),
                 gap.ifCurrent(failure -> keep.accept(Texts.reason(failure))));
     }
 
@@ -148,7 +151,7 @@ final class RetentionGaps {
                 switch (verdict) {
                     case DELETE -> restart(gap);
                     case UNKNOWN -> loseRecords(gap);
-                    case HELD, OWN_RETENTION -> readFirstBatch(gap);
+                    case HELD, OWN_RETENTION -> findEnd(gap, end -> keepLog(gap, end));
                 }
             }));
         } else if (planner.permitted(gap.part(), Permit.TRUNCATE_LOCAL)) {
@@ -209,7 +212,7 @@ final class RetentionGaps {
                 && gap.firstMissing() == gap.at().endOffset()
                 && !Lifecycle.firstAlignment(gap.part().owner().state());
         if (held) {
-            readFirstBatch(gap);
+            findEnd(gap, end -> keepLog(gap, end));
         } else {
             restart(gap);
         }
@@ -223,24 +226,56 @@ final class RetentionGaps {
                 && mirror.cluster().hasFormat8();
     }
 
-    private void readFirstBatch(Gap gap) {
-        Consumer<PartitionData> read = gap.ifCurrent(data -> onFirstBatch(gap, data));
+    private void findEnd(Gap gap, LongConsumer then) {
+        Consumer<PartitionData> read = gap.ifCurrent(data -> onFirstBatch(gap, data, then));
         source.probes().read(gap.id(), gap.sourceStart(), BATCH_BYTES, read, gap.ifCurrent(gap.retry()));
     }
 
+    /** The source has deleted the log's records too, which is reviewed like any other deletion. */
     private void restart(Gap gap) {
-        Notice cause = report(gap, gap.sourceStart());
+        if (gap.at().isEmpty()) {
+            restartAt(gap, gap.sourceStart(), Optional.empty());
+            return;
+        }
+        gap.part().owner().note("reading the offsets of the source's groups after a retention gap");
+        Deletion deletion = new Deletion(gap.id(), gap.part().fetch().reviewedOffset(), gap.sourceStart(), -1);
+        mirror.onLoop(
+                deletions.findMistake(deletion),
+                gap.ifCurrent(mistake -> {
+                    gap.part().owner().note(null);
+                    if (mistake.isPresent() && mirror.cluster().hasFormat9()) {
+                        findEnd(
+                                gap,
+                                end -> restartAt(gap, end < gap.firstMissing() ? gap.sourceStart() : end, mistake));
+                    } else {
+                        restartAt(gap, gap.sourceStart(), mistake);
+                    }
+                }),
+                gap.ifCurrent(failure ->
+                        gap.retry().accept("the source's deletion cannot be reviewed: " + Texts.reason(failure))));
+    }
+
+    private void restartAt(Gap gap, long offset, Optional<Mistake> mistake) {
+        Removal.Extent missing = new Removal.Extent(gap.firstMissing(), offset);
+        String why = missing.isEmpty()
+                ? ""
+                : report(gap, offset).cause()
+                        + "; the destination log was emptied and restarts at the source log start offset"
+                        + mistake.map(found -> "; " + found.cause()).orElse("");
         // The start offset is the mark, because the gap may have grown after a crash.
         LogTruncator.Plan plan = new LogTruncator.Plan(
-                Removal.restartAt(gap.sourceStart(), Removal.Reason.SOURCE_START),
-                new Removal.Extent(gap.firstMissing(), gap.sourceStart()),
-                gap.sourceStart(),
+                Removal.restartAt(offset, Removal.Reason.SOURCE_START),
+                missing,
+                offset,
                 -1,
-                cause.cause() + "; the destination log was emptied and restarts at the source log start offset",
-                false);
+                why,
+                false,
+                mistake.filter(found -> mirror.cluster().hasFormat9()));
         planner.run(gap.part(), gap.current(), plan, () -> {
-            mirror.meters().retentionGap(gap.sourceStart() - gap.firstMissing());
-            gap.then().run();
+            if (!missing.isEmpty()) {
+                mirror.meters().retentionGap(offset - gap.firstMissing());
+            }
+            continueAt(gap, offset);
         });
     }
 
@@ -258,7 +293,7 @@ final class RetentionGaps {
     }
 
     /** The source serves the batch that contains its log start offset whole, so the missing offsets end where that batch begins. */
-    private void onFirstBatch(Gap gap, PartitionData data) {
+    private void onFirstBatch(Gap gap, PartitionData data, LongConsumer then) {
         ByteBuffer batches = RecordSlices.of(data);
         Walk walk = BatchWalker.walk(batches, false);
         if (data.errorCode() == Errors.OFFSET_OUT_OF_RANGE.code()) {
@@ -269,7 +304,10 @@ final class RetentionGaps {
             gap.retry().accept("the source's first batch is incomplete or invalid");
             return;
         }
-        long endOffset = walk.batches() == 0 ? gap.sourceStart() : Math.min(gap.sourceStart(), walk.firstOffset());
+        then.accept(walk.batches() == 0 ? gap.sourceStart() : Math.min(gap.sourceStart(), walk.firstOffset()));
+    }
+
+    private void keepLog(Gap gap, long endOffset) {
         if (endOffset == gap.firstMissing()) {
             continueAt(gap, endOffset);
             return;

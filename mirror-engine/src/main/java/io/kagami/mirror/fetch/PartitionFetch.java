@@ -168,7 +168,7 @@ public final class PartitionFetch {
     }
 
     /** The source's deletions below this offset are ordinary, or salvaged. A new action may have truncated the log, and so resets it. */
-    long reviewedOffset() {
+    public long reviewedOffset() {
         return reviewedInAction == owner().action() ? reviewedOffset : 0;
     }
 

@@ -6,13 +6,16 @@ import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.align.Salvaged;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.config.SourceRetention;
 import io.kagami.mirror.leader.CurrentOffsets.Groups;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConfigs;
+import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.DeletionCheck;
 import io.kagami.protocol.Printable;
 import java.util.Collections;
@@ -31,7 +34,7 @@ import java.util.function.Consumer;
  */
 public final class DeletionReview implements DeletionCheck {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
-    private static final CompletableFuture<Optional<String>> ORDINARY =
+    private static final CompletableFuture<Optional<Mistake>> ORDINARY =
             CompletableFuture.completedFuture(Optional.empty());
 
     /** Kafka Streams can purge before the marker of its offsets has reached the group coordinator. */
@@ -43,6 +46,7 @@ public final class DeletionReview implements DeletionCheck {
     private static final long REREAD_MS = 1_000;
 
     private final LeaderContext mirror;
+    private final SourceCluster source;
     private final Flow flow;
     private final SourceConfigs configs;
     private final CurrentOffsets offsets;
@@ -51,6 +55,7 @@ public final class DeletionReview implements DeletionCheck {
     /** @param hold makes a topic keep what the source deletes, until an operator accepts the deletion */
     public DeletionReview(LeaderContext mirror, SourceCluster source, SourceConfigs configs, Consumer<String> hold) {
         this.mirror = mirror;
+        this.source = source;
         this.flow = new Flow(mirror.executor());
         this.configs = configs;
         this.offsets = new CurrentOffsets(mirror, source);
@@ -67,8 +72,13 @@ public final class DeletionReview implements DeletionCheck {
     }
 
     @Override
-    public CompletionStage<Optional<String>> findMistakeInCopyBack(Deletion deletion) {
+    public CompletionStage<Optional<Mistake>> findMistakeInCopyBack(Deletion deletion) {
         return Flow.attempt(() -> new Review(deletion, true).findMistake());
+    }
+
+    @Override
+    public CompletionStage<Optional<Mistake>> findMistake(Deletion deletion) {
+        return Flow.attempt(() -> new Review(deletion, false).findMistake());
     }
 
     private final class Review {
@@ -92,18 +102,17 @@ public final class DeletionReview implements DeletionCheck {
             this.handedOver = handedOver;
         }
 
-        /** Returns the description of the mistake, if it is one. */
-        CompletableFuture<Optional<String>> findMistake() {
+        CompletableFuture<Optional<Mistake>> findMistake() {
             // A copy-back reads other nodes, so it needs them only if the deletion has passed a group.
             return (handedOver ? CompletableFuture.completedFuture(true) : losesRecordFrom(startOffset))
                     .thenCompose(loses -> loses ? readGroups(!isRepartitionTopic()) : ORDINARY);
         }
 
         private boolean isRepartitionTopic() {
-            return id.topic().endsWith("-repartition");
+            return RetentionRules.isRepartitionTopic(id.topic());
         }
 
-        private CompletableFuture<Optional<String>> readGroups(boolean listed) {
+        private CompletableFuture<Optional<Mistake>> readGroups(boolean listed) {
             return offsets.of(id.at(), startOffset, listed).thenCompose(groups -> {
                 if (isPurgeByStreams(groups)) {
                     return ORDINARY;
@@ -137,15 +146,16 @@ public final class DeletionReview implements DeletionCheck {
         }
 
         /** A mirror that applies destructive configs has not read them since the deletion. */
-        private CompletableFuture<Optional<String>> confirm(Map<String, Long> passed) {
+        private CompletableFuture<Optional<Mistake>> confirm(Map<String, Long> passed) {
             long firstUnread = Math.max(startOffset, Collections.min(passed.values()));
             CompletableFuture<?> read = mirror.config().syncs().destructiveConfigs()
                     ? Stages.<SourceConfigs.Found>of(found -> configs.read(List.of(id.topic()), found::complete))
                     : DONE;
             String cause = "group " + Texts.named(passed.keySet(), Printable::of) + " had not read offsets "
                     + firstUnread + " to " + (endOffset - 1) + " when the source deleted them";
+            Mistake mistake = new Mistake(id, new Removal.Extent(startOffset, endOffset), cause);
             return read.thenCompose(fresh -> losesRecordFrom(firstUnread))
-                    .thenApply(loses -> loses ? Optional.of(cause) : Optional.empty());
+                    .thenApply(loses -> loses ? Optional.of(mistake) : Optional.empty());
         }
 
         private CompletableFuture<Boolean> losesRecordFrom(long offset) {
@@ -153,24 +163,35 @@ public final class DeletionReview implements DeletionCheck {
                     .map(onSource -> SourceRetention.of(onSource.values()))
                     .orElse(SourceRetention.UNLIMITED);
             UnexpiredRecords records = new UnexpiredRecords(mirror, deletion, retention);
-            return flow.on(handedOver ? records.inRetained(offset) : records.inLog(view(), offset));
+            return handedOver
+                    ? flow.on(records.inRetained(offset))
+                    : sourceEnd(retention).thenCompose(end -> flow.on(records.inLog(view(), offset, end)));
         }
 
-        private CompletableFuture<Void> saveOrHold(String cause) {
+        /** Only a limit on the size needs the source's end offset. If it cannot be read, the source's log counts as smaller than it is. */
+        private CompletableFuture<Long> sourceEnd(SourceRetention retention) {
+            if (deletion.sourceEnd() >= 0 || retention.bytes() < 0) {
+                return CompletableFuture.completedFuture(deletion.sourceEnd());
+            }
+            SourceKey key = SourceKey.of(mirror.cluster().topic(id.topic()).orElseThrow(), id.partition());
+            return Stages.of(end -> EndOffsets.read(
+                    source, List.of(key), ends -> end.complete(ends.get(key).offset())));
+        }
+
+        private CompletableFuture<Void> saveOrHold(Mistake mistake) {
             if (!mirror.cluster().hasFormat9()) {
                 hold.accept(id.topic());
-                throw new IllegalStateException(cause + ", and they can be salvaged only when all nodes are upgraded");
+                throw new IllegalStateException(
+                        mistake.cause() + ", and they can be salvaged only when all nodes are upgraded");
             }
             return salvage()
-                    .thenCompose(file -> record(endOffset, cause + (file.isPresent() ? "" : "; not salvaged"), file))
+                    .thenCompose(file -> record(mistake.entry(mirror.executor().nowMs(), file)))
                     .exceptionallyCompose(failure -> {
                         if (mirror.local().position(id).isEmpty()) {
                             return CompletableFuture.failedFuture(failure); // The next leader reviews the deletion.
                         }
                         hold.accept(id.topic());
-                        String action = cause + "; the destination holds them, because the salvage failed: "
-                                + Texts.reason(failure);
-                        return record(~endOffset, action, Optional.empty())
+                        return record(mistake.heldEntry(mirror.executor().nowMs(), Texts.reason(failure)))
                                 .thenCompose(recorded -> CompletableFuture.failedFuture(failure));
                     });
         }
@@ -192,16 +213,7 @@ public final class DeletionReview implements DeletionCheck {
                             new IllegalStateException("the transaction at offset " + open + " is still open"));
         }
 
-        private CompletableFuture<Void> record(long mark, String action, Optional<Salvaged> file) {
-            LedgerEntry entry = id.ledgerEntry(
-                    mirror.executor().nowMs(),
-                    LedgerEntry.Kind.UNREAD_DELETED,
-                    startOffset,
-                    endOffset - 1,
-                    mark,
-                    file.map(Salvaged::bytes).orElse(-1L),
-                    action + "; see docs/mirror/undo.md",
-                    file.orElse(null));
+        private CompletableFuture<Void> record(LedgerEntry entry) {
             return flow.retry(PATIENCE_MS, () -> mirror.ledger().add(entry)).thenAccept(added -> {});
         }
 

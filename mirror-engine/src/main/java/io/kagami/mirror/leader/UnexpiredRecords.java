@@ -15,29 +15,33 @@ import java.util.concurrent.atomic.AtomicBoolean;
 record UnexpiredRecords(LeaderContext mirror, Deletion deletion, SourceRetention retention) {
     private static final int SLICE_BYTES = 16 << 10;
 
-    CompletableFuture<Boolean> inLog(LogView view, long fromOffset) {
+    CompletableFuture<Boolean> inLog(LogView view, long fromOffset, long sourceEnd) {
         long keptFromMs = retention.keptFromMs(mirror.executor().nowMs());
         return CompletableFuture.supplyAsync(
-                () -> !retention.couldLeave(remainingBytes(view)) && hasRecord(view, fromOffset, keptFromMs),
+                () -> !retention.couldLeave(remainingBytes(view, sourceEnd)) && hasRecord(view, fromOffset, keptFromMs),
                 mirror.pushes().readers());
     }
 
     /** The size of the source's log. The records that are not mirrored yet are assumed to have the average size. */
-    private long remainingBytes(LogView view) {
-        double lag = (double) Math.max(0, deletion.sourceEnd() - view.endOffset());
+    private long remainingBytes(LogView view, long sourceEnd) {
+        double lag = (double) Math.max(0, sourceEnd - Math.max(view.endOffset(), deletion.endOffset()));
         long mirrored = Math.max(1, view.endOffset() - view.startOffset());
-        return view.sizeFrom(deletion.endOffset()) + Math.round(lag * view.sizeFrom(view.startOffset()) / mirrored);
+        return view.sizeFrom(endIn(view)) + Math.round(lag * view.sizeFrom(view.startOffset()) / mirrored);
+    }
+
+    private long endIn(LogView view) {
+        return Math.min(deletion.endOffset(), view.endOffset());
     }
 
     private boolean hasRecord(LogView view, long fromOffset, long keptFromMs) {
         long first = Math.max(fromOffset, view.startOffset());
         if (keptFromMs >= 0) {
             try (LogSlice kept = view.batchAtOrAfter(keptFromMs).orElse(null)) {
-                first = kept == null ? deletion.endOffset() : Math.max(first, kept.firstBatchOffset());
+                first = kept == null ? endIn(view) : Math.max(first, kept.firstBatchOffset());
             }
         }
         AtomicBoolean found = new AtomicBoolean();
-        new LogHeaders(SLICE_BYTES).read(view, first, deletion.endOffset(), Long.MAX_VALUE, (header, at, control) -> {
+        new LogHeaders(SLICE_BYTES).read(view, first, endIn(view), Long.MAX_VALUE, (header, at, control) -> {
             found.set(!BatchHeader.control(header, at) && BatchHeader.recordCount(header, at) > 0);
             return !found.get();
         });

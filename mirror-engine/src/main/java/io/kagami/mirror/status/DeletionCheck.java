@@ -1,5 +1,8 @@
 package io.kagami.mirror.status;
 
+import io.kagami.log.core.Removal.Extent;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.align.Salvaged;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -8,14 +11,41 @@ import java.util.concurrent.CompletionStage;
 public interface DeletionCheck {
     /**
      * @param startOffset the records below it were reviewed before
-     * @param endOffset the source has deleted the destination's records below it
+     * @param endOffset the source has deleted the records below it; it may exceed the destination's end offset
      * @param sourceEnd the source's high watermark, or -1
      */
     record Deletion(MirrorPartition id, long startOffset, long endOffset, long sourceEnd) {}
 
+    /** A deletion of these offsets has passed a group. The cause names the groups and their first unread offset. */
+    record Mistake(MirrorPartition id, Extent deleted, String cause) {
+        public LedgerEntry entry(long nowMs, Optional<Salvaged> file) {
+            return entry(nowMs, deleted.endOffset(), file.isPresent() ? "" : "; not salvaged", file);
+        }
+
+        public LedgerEntry heldEntry(long nowMs, String failure) {
+            String outcome = "; the destination holds them, because the salvage failed: " + failure;
+            return entry(nowMs, ~deleted.endOffset(), outcome, Optional.empty());
+        }
+
+        private LedgerEntry entry(long nowMs, long mark, String outcome, Optional<Salvaged> file) {
+            return id.ledgerEntry(
+                    nowMs,
+                    LedgerEntry.Kind.UNREAD_DELETED,
+                    deleted.startOffset(),
+                    deleted.lastOffset(),
+                    mark,
+                    file.map(Salvaged::bytes).orElse(-1L),
+                    cause + outcome + "; see docs/mirror/undo.md",
+                    file.orElse(null));
+        }
+    }
+
     /** Completes when the destination may delete the records too. If it fails, they must stay. */
     CompletionStage<Void> review(Deletion deletion);
 
+    /** For a caller that salvages the log itself, and then adds the mistake's entry to the ledger. */
+    CompletionStage<Optional<Mistake>> findMistake(Deletion deletion);
+
     /** For handed-over records that are not copied back yet. It saves nothing, and names the groups unless the deletion is ordinary. */
-    CompletionStage<Optional<String>> findMistakeInCopyBack(Deletion deletion);
+    CompletionStage<Optional<Mistake>> findMistakeInCopyBack(Deletion deletion);
 }

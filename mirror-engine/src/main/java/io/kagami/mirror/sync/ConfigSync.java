@@ -214,6 +214,9 @@ public final class ConfigSync {
                             "the removal of records that the source may have " + reverted.participle() + " by mistake")
                     .with("records", reverted.participle()));
         }
+        if (!active && inputs.marked().any()) {
+            differences.add(inputs.marked().afterStop());
+        }
         return differences.stream().map(notice -> notice.map(Printable::text)).toList();
     }
 
@@ -298,9 +301,9 @@ public final class ConfigSync {
         Set<String> names = new TreeSet<>();
         all.forEach(topic -> names.add(topic.name()));
         configs.retain(names);
-        // A hold is stored even if its topic has just stopped.
-        heldStarts.removeIf(topic ->
-                !names.contains(topic) || (!isActive(topic) && RetentionRules.isStartHeld(destination(topic))));
+        // A hold is stored even if its topic has just stopped. From then on, an operator may end it.
+        heldStarts.removeIf(topic -> !names.contains(topic)
+                || (!isActive(topic) && destination(topic).overrides().containsKey(RetentionRules.START_HELD)));
         names.removeIf(topic -> !isActive(topic));
         accepted.keySet().retainAll(names);
         restored.retainAll(names);
@@ -450,6 +453,9 @@ public final class ConfigSync {
             Map<String, String> wanted = new HashMap<>(
                     baseline.synced(inputs.source(), inputs.accept()).overrides());
             wanted.remove(RetentionRules.PLACEHOLDERS);
+            // An operator has ended these holds while the topic was stopped.
+            wanted.remove(RetentionRules.START_HELD, "false");
+            wanted.remove(RetentionRules.COMPACTION_HELD, "false");
             if (inputs.accept() || !baseline.heldBy(inputs.source()).any()) {
                 wanted.remove(RetentionRules.ACCEPTED);
             } else {

@@ -249,6 +249,9 @@ public enum StatusCode {
             config(
                     "held until it is undone (docs/mirror/undo.md), or `kagami mirrors recover {mirror} --topics {topic} --accept-config` deletes the held records: {change}")),
     CONFIG_NOT_APPLIED(config("held and not applied: {change}")),
+    HELD_AFTER_STOP(config(
+            "this cluster may have the only copy of records that the source has {removed}, so it refuses DeleteRecords and configs that remove more;"
+                    + " see docs/mirror/undo.md, or end that protection with the topic config {config}")),
     ACCEPT_REMOVES("accepting the held changes removes {records} of the present records, without salvage"),
     ACCEPT_REMOVES_AT_MOST(
             "accepting the held changes removes up to {records} of the present records, without salvage"),
@@ -531,7 +534,8 @@ public enum StatusCode {
     RESTORE_CREATES("the topic is missing on the destination, and is copied in the background"),
     RESTORE_TRUNCATES("{offsets} offsets that the source does not have are {action}: {ranges}"),
     RESTORE_RECOPIES("partition {partitions} is copied again, because {reason}"),
-    RESTORE_KEEPS_HELD("held changes stay held, and records that the source has {removed} are kept"),
+    RESTORE_KEEPS_HELD(
+            "held changes stay held; records that the source has {removed} are kept if the destination still has them"),
     RESTORE_SKIPS_RECOPY(
             "partition {partitions} may differ from the source, but is not copied again, because that would remove held records"),
     RESTORE_RESETS_OFFSETS("these groups get the source's offsets: {groups}"),

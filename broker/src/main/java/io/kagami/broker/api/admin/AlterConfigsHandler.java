@@ -22,6 +22,8 @@ import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.admission.ConfigAdmission;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.protocol.MirrorResource;
 import io.kagami.protocol.Request;
@@ -201,6 +203,7 @@ final class AlterConfigsHandler {
                         .map(problem -> refusal(Errors.INVALID_CONFIG, problem)))
                 .or(() -> OwnTopics.refusal(asked.name(), changes))
                 .or(() -> topic == null ? missing(asked.name()) : sourceDecides(topic, changes))
+                .or(() -> removesHeld(topic, changes))
                 .orElse(null);
         if (refusal != null || validateOnly) {
             return CompletableFuture.completedFuture(refusal);
@@ -209,6 +212,23 @@ final class AlterConfigsHandler {
         return cluster.propose(new TopicConfigChanged(topic.id(), changes))
                 .handle((image, failure) -> failure == null ? null : MetadataErrors.refusalIn(failure))
                 .toCompletableFuture();
+    }
+
+    /** A stopped topic keeps its held records, unless the same request ends the hold. */
+    private Optional<Refusal> removesHeld(TopicImage topic, Map<String, String> changes) {
+        Map<String, String> after = ConfigEdits.after(topic.configs(), changes);
+        HeldRecords held = HeldRecords.marked(after);
+        if (topic.mirror() == null || topic.mirrored() || !held.any()) {
+            return Optional.empty();
+        }
+        TopicDefaults defaults = TopicDefaults.of(cluster, options);
+        DestinationConfigs before = new DestinationConfigs(
+                topic.configs(), key -> defaults.value(key, Map.of()), key -> false, (key, value) -> null);
+        return RetentionRules.removesMore(before, key -> defaults.value(key, after))
+                ? Optional.of(refusal(
+                        Errors.POLICY_VIOLATION,
+                        "Topic '" + topic.name() + "': " + held.afterStop().cause() + "."))
+                : Optional.empty();
     }
 
     /** Remembers the synced retention and compaction of a stopped topic, so that a restore undoes only a client's change. */

@@ -2,18 +2,22 @@ package io.kagami.sim.mirror;
 
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.client.RequestFailed;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
@@ -255,6 +259,94 @@ class HeldRecordsTest extends PartitionScenarios {
         });
     }
 
+    private static void assertRefused(Runnable request) {
+        assertThatThrownBy(request::run).isInstanceOfSatisfying(RequestFailed.class, e -> assertThat(e.error())
+                .isEqualTo(Errors.POLICY_VIOLATION));
+    }
+
+    private long deleteBefore(TopicPartition partition, long offset) {
+        return world.applications.retry(() -> world.applications.records.deleteBefore(partition, offset));
+    }
+
+    private void removeByMistake(boolean compacts) {
+        if (compacts) {
+            change(COMPACT);
+            compactOnSource();
+            revert();
+        } else {
+            deleteByMistake(30);
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, false", "1, true"})
+    void theClientsOfADrillCannotRemoveHeldRecords(int nodes, boolean compacts) {
+        simulate(nodes, Map.of("retention.ms", "900000"), () -> {
+            removeByMistake(compacts);
+            drill();
+            world.crash(false);
+            settle();
+            assertRefused(() -> deleteBefore(T0, 10));
+            assertRefused(() -> world.setTopicConfig("t0", "retention.ms", "1000"));
+            assertRefused(() -> world.setTopicConfig("t0", "retention.bytes", "1"));
+            assertRefused(() -> world.setTopicConfig("t0", "cleanup.policy", "compact"));
+            assertThat(deleteBefore(T0, 0)).isZero();
+            world.setTopicConfig("t0", "retention.ms", "-1");
+            world.setTopicConfig("t0", "retention.ms", "900000");
+            restore();
+            assertHeld();
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void anOperatorEndsTheHoldOfAStoppedTopicAsItsReceiptSays(boolean compacts) {
+        simulate(1, Map.of(), () -> {
+            removeByMistake(compacts);
+            drill();
+            String marker = compacts ? RetentionRules.COMPACTION_HELD : RetentionRules.START_HELD;
+            assertThat(world.operator.receipts().get(0).differences())
+                    .anyMatch(text -> text.contains(marker + "=false"));
+            world.setTopicConfig("t0", marker, "false");
+            settle();
+            assertThat(deleteBefore(T0, 30)).isEqualTo(30);
+            world.setTopicConfig("t0", "retention.ms", "900000");
+
+            assertThat(causes(world.operator.restore("t0")))
+                    .noneMatch(notice -> notice.is(StatusCode.RESTORE_KEEPS_HELD));
+            settle();
+            assertNotHeld();
+        });
+    }
+
+    @Test
+    void aFullDiskIsFreedDespiteTheHold() {
+        simulate(1, Map.of(), () -> {
+            deleteByMistake(30);
+            drill();
+            world.applications.alterConfig(
+                    ConfigResource.Type.BROKER, "", "log.disk.min.free.bytes", "1000000000000000");
+            settle();
+            assertThat(deleteBefore(T0, 10)).isEqualTo(10);
+        });
+    }
+
+    @Test
+    void kafkaStreamsPurgesDespiteTheHold() {
+        String topic = "app-by-key-repartition";
+        simulate(() -> {
+            world.configs.put("topics.include", topic);
+            source = world.source.create(topic, 1).partitions.get(0);
+            append(10);
+            world.startMirror();
+            world.awaitEqual();
+            world.source.configs.put(topic, SHORT);
+            world.await("the hold", () -> world.topic(topic).configs().containsKey(RetentionRules.START_HELD));
+            ok(world.operator.stop(topic));
+            assertThat(deleteBefore(new TopicPartition(topic, 0), 10)).isEqualTo(10);
+        });
+    }
+
     @Test
     void aMistakeThatIsRevertedDuringAPauseIsHeld() {
         simulate(1, Map.of(), () -> {
@@ -280,13 +372,7 @@ class HeldRecordsTest extends PartitionScenarios {
     @ValueSource(booleans = {false, true})
     void aHoldEndsWhenItsRecordsHaveExpired(boolean compacts) {
         simulate(1, Map.of("retention.ms", "70000"), () -> {
-            if (compacts) {
-                change(COMPACT);
-                compactOnSource();
-                revert();
-            } else {
-                deleteByMistake(30);
-            }
+            removeByMistake(compacts);
             assertHeld();
             assertThat(gauge("topics.with.held.records")).isOne();
             world.run(45_000);

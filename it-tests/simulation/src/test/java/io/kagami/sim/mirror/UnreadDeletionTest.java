@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -277,6 +278,103 @@ class UnreadDeletionTest extends PartitionScenarios {
 
             ok(world.operator.recover(topic, Permit.ACCEPT_CONFIG));
             awaitStart(10);
+        });
+    }
+
+    enum Absence {
+        DRILL,
+        PAUSE,
+        LAG
+    }
+
+    /** The source gets offsets 10 to 19 in two batches, and deletes before the mirror has them. */
+    private void deleteDuring(Absence absence, long offset) {
+        if (absence == Absence.DRILL) {
+            ok(world.operator.stop(topic));
+            world.applications.produce(topic, 0);
+        } else if (absence == Absence.PAUSE) {
+            ok(world.operator.pause(topic));
+        }
+        source.appendBatch(5, 1000);
+        source.appendBatch(5, 1000);
+        source.trim(offset);
+        if (absence == Absence.DRILL) {
+            ok(world.operator.restore(topic));
+        } else if (absence == Absence.PAUSE) {
+            ok(world.operator.resume(topic));
+        }
+        world.run(SETTLE_MS);
+        awaitStart(offset);
+        assertThat(world.log(topic, 0).end()).isEqualTo(20);
+    }
+
+    private List<LedgerEntry> entries(LedgerEntry.Kind kind) {
+        return world.ledger().stream().filter(entry -> entry.kind() == kind).toList();
+    }
+
+    private String ranges(LedgerEntry.Kind kind) {
+        return entries(kind).stream()
+                .map(entry -> entry.firstOffset() + "-" + entry.lastOffset())
+                .collect(Collectors.joining(" "));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "DRILL, 3, 12, 0-9 10-11, ''",
+        "DRILL, 1, 20, 0-9, 10-19",
+        "PAUSE, 1, 17, 0-9 15-16, 10-14",
+        "LAG, 1, 12, 0-9 10-11, ''",
+        "LAG, 3, 15, 0-9, 10-14"
+    })
+    void aDeletionBeyondTheMirroredEndNamesAllUnreadRecords(
+            Absence absence, int nodes, long offset, String unread, String lost) {
+        simulate(1, nodes, () -> {
+            begin();
+            commit(GROUP, 6);
+            deleteDuring(absence, offset);
+
+            assertThat(ranges(LedgerEntry.Kind.UNREAD_DELETED)).isEqualTo(unread);
+            assertThat(ranges(LedgerEntry.Kind.RETENTION_GAP)).isEqualTo(lost);
+            LedgerEntry first = entries(LedgerEntry.Kind.UNREAD_DELETED).get(0);
+            assertThat(first.action()).contains(GROUP).containsPattern("\\b6\\b");
+            assertThat(NodeFiles.batches(file(first)))
+                    .extracting(located -> located.batch().baseOffset())
+                    .isEqualTo(LongStream.range(0, 10).boxed().toList());
+            assertThat(entries(LedgerEntry.Kind.RETENTION_GAP))
+                    .allMatch(gap -> first.salvaged().equals(gap.salvaged()));
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "billing-by-key-repartition, retention.ms, -1, 15, ''",
+        "t0, retention.ms, -1, 15, ''",
+        "t0, retention.ms, 5000, 6, ''",
+        "t0, retention.bytes, 5000, 6, ''",
+        "t0, retention.bytes, 9000, 6, 0-9"
+    })
+    void aPurgeOrRetentionDuringADrillIsOnlyAGap(String name, String key, String value, long committed, String unread) {
+        topic = name;
+        simulate(() -> {
+            world.source.configs.put(topic, Map.of(key, value));
+            commit(GROUP, 2);
+            begin();
+            commit(GROUP, committed);
+            deleteDuring(Absence.DRILL, 15);
+            assertThat(ranges(LedgerEntry.Kind.UNREAD_DELETED)).isEqualTo(unread);
+            assertThat(ranges(LedgerEntry.Kind.RETENTION_GAP)).isEqualTo("10-14");
+        });
+    }
+
+    @Test
+    void theRecopyOfARestoreNamesUnreadRecords() {
+        simulate(() -> {
+            world.source.configs.put(topic, Map.of("cleanup.policy", "compact,delete"));
+            begin();
+            commit(GROUP, 6);
+            deleteDuring(Absence.DRILL, 8);
+            assertThat(entries(LedgerEntry.Kind.FAILBACK_CUT)).anyMatch(entry -> entry.firstOffset() == 0);
+            assertThat(ranges(LedgerEntry.Kind.UNREAD_DELETED)).isEqualTo("0-7");
         });
     }
 

@@ -96,6 +96,18 @@ public final class RetentionRules {
                         .noneMatch(change -> change.action() != Action.HELD && CLEANING_KEYS.contains(change.key()));
     }
 
+    /** Whether a client's change removes records that both the present configs and those of the last sync keep. */
+    public static boolean removesMore(DestinationConfigs topic, UnaryOperator<String> after) {
+        return Stream.of(topic, topic.baseline(true))
+                .map(before -> new ConfigRules.Transition(before::value, after, key -> false))
+                .allMatch(transition -> CLEANING_KEYS.stream().anyMatch(transition::removes));
+    }
+
+    /** Kafka Streams purges such a topic after it has read it. */
+    public static boolean isRepartitionTopic(String topic) {
+        return topic.endsWith("-repartition");
+    }
+
     /** The value of {@link #ACCEPTED} for a topic with these effective values. */
     public static String encodeAccepted(UnaryOperator<String> values) {
         return CLEANING_KEYS.stream()
