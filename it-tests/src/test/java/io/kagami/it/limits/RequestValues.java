@@ -302,11 +302,10 @@ final class RequestValues {
     }
 
     Object records() {
-        // Only partitions that exist get the costly batch, and few enough to keep the frame small.
-        ByteBuffer costly = BATCHES.get(choose("records", 1, 2, 3));
-        int copies =
-                stretch == Stretch.NESTED ? 0 : Math.min(PopulatedBroker.PARTITIONS, (2 << 20) / costly.remaining());
-        return RecordBatches.toRecords((index >= 0 && index < copies ? costly : BATCHES.get(0)).duplicate());
+        // Only the partitions that exist get the costly batches, which keeps the frame within its limit.
+        boolean costly = index >= 0 && index < PopulatedBroker.PARTITIONS && stretch != Stretch.NESTED;
+        return RecordBatches.toRecords(
+                BATCHES.get(costly ? choose("records", 1, 2, 3) : 0).duplicate());
     }
 
     private static ByteBuffer batch(int records, int valueBytes, int headers) {

@@ -200,7 +200,7 @@ final class ProduceCheck {
         if (!budget.admit(records.remaining())) {
             return Verdict.refused(
                     Errors.REQUEST_TIMED_OUT,
-                    "The earlier batches of this request decompress to too much. This batch was not written; send it again.");
+                    "The earlier batches of this request decompress to too many bytes or records. This batch was not written; send it again.");
         }
         Reading reading = new Reading();
         BatchView batch;
@@ -211,7 +211,10 @@ final class ProduceCheck {
         } catch (Stop stop) {
             return reading.verdict();
         } catch (MalformedRecords e) {
+            budget.chargeMalformed(reading.inflatedBytes);
             return Verdict.refused(Errors.INVALID_RECORD, e.getMessage());
+        } finally {
+            budget.chargeParsed(reading.index, reading.headers);
         }
         if (!reading.faults.isEmpty()) {
             return reading.verdict();
@@ -279,6 +282,7 @@ final class ProduceCheck {
 
         @Override
         public void accept(RecordView record) {
+            headers += record.headers().size();
             if (record.offset() != index) {
                 fault("its offset delta is " + record.offset() + " where " + index + " is due");
             } else if (rules.compacted() && record.key() == null) {
@@ -290,7 +294,6 @@ final class ProduceCheck {
                         + ", " + (nowMs + rules.timestampAfterMaxMs()) + "]");
             }
             largestTime = Math.max(largestTime, record.timestamp());
-            headers += record.headers().size();
             index++;
         }
 

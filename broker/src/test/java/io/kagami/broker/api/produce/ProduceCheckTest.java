@@ -88,6 +88,41 @@ class ProduceCheckTest {
                 .containsExactly(Errors.NONE, Errors.NONE, Errors.REQUEST_TIMED_OUT);
     }
 
+    private static ByteBuffer emptyRecords(Codec codec, int records, int headers) {
+        BatchBuilder builder = new BatchBuilder(codec);
+        for (int i = 0; i < records; i++) {
+            builder.append(NOW, null, null, Collections.nCopies(headers, new RecordHeader("", null)));
+        }
+        return builder.build();
+    }
+
+    /** The budget for decompressed bytes is too large to matter. */
+    private static List<Errors> checkInOneRequest(ByteBuffer batch, int copies) {
+        ProduceCheck request = new ProduceCheck("t-0", TopicRules.DEFAULT, new ProduceBudget(128 << 20), NOW);
+        return Collections.nCopies(copies, batch).stream()
+                .map(each -> request.check(each, V9).error())
+                .toList();
+    }
+
+    @Test
+    void compressedRecordsBeyondTheSizeOfTheRequestGetARetriableError() {
+        List<Errors> errors = checkInOneRequest(emptyRecords(Codec.ZSTD, 100_000, 0), 60);
+
+        assertThat(errors.subList(0, 20)).containsOnly(Errors.NONE);
+        assertThat(errors).containsOnly(Errors.NONE, Errors.REQUEST_TIMED_OUT);
+    }
+
+    @Test
+    void headersCountTooButTheFirstBatchIsAlwaysChecked() {
+        assertThat(checkInOneRequest(emptyRecords(Codec.ZSTD, 900, 10_000), 2))
+                .containsExactly(Errors.NONE, Errors.REQUEST_TIMED_OUT);
+    }
+
+    @Test
+    void uncompressedRecordsNeverExhaustTheBudget() {
+        assertThat(checkInOneRequest(emptyRecords(Codec.NONE, 100_000, 0), 40)).containsOnly(Errors.NONE);
+    }
+
     @Test
     void headersThatWouldFillTheHeapAreRefused() {
         ByteBuffer batch = new BatchBuilder(Codec.ZSTD)
