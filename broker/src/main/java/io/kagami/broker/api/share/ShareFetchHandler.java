@@ -1,5 +1,6 @@
 package io.kagami.broker.api.share;
 
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.share.Acknowledgement;
 import io.kagami.broker.core.share.Acknowledgement.Batch;
 import io.kagami.broker.net.Session;
@@ -12,8 +13,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.apache.kafka.common.TopicIdPartition;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.ShareAcknowledgeRequestData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData;
 import org.apache.kafka.common.message.ShareAcknowledgeResponseData.ShareAcknowledgeTopicResponse;
@@ -42,16 +41,12 @@ final class ShareFetchHandler {
         return memberId != null && !memberId.isEmpty() && memberId.length() <= MEMBER_ID_CHARS_MAX;
     }
 
-    private static TopicIdPartition key(Uuid topicId, int partition) {
-        return new TopicIdPartition(topicId, partition, null);
-    }
-
     CompletionStage<ApiMessage> fetch(Request request, Session connection) {
         ShareFetchRequestData body = (ShareFetchRequestData) request.body();
-        Map<TopicIdPartition, List<Batch>> batches = new LinkedHashMap<>();
+        Map<PartitionId, List<Batch>> batches = new LinkedHashMap<>();
         body.topics().forEach(topic -> topic.partitions()
                 .forEach(partition -> batches.put(
-                        key(topic.topicId(), partition.partitionIndex()),
+                        new PartitionId(topic.topicId(), partition.partitionIndex()),
                         partition.acknowledgementBatches().stream()
                                 .map(batch ->
                                         new Batch(batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes()))
@@ -84,15 +79,15 @@ final class ShareFetchHandler {
                 last || body.isRenewAck() ? null : new WaitingShareFetch(context, body, session, connection);
         return acknowledge(session, connection, acknowledges ? batches : Map.of(), body.isRenewAck(), last)
                 .thenCompose(acknowledged -> (fetch == null
-                                ? CompletableFuture.completedFuture(
-                                        new LinkedHashMap<TopicIdPartition, PartitionData>())
+                                ? CompletableFuture.completedFuture(new LinkedHashMap<PartitionId, PartitionData>())
                                 : fetch.start())
                         .thenApply(found -> response(session, connection, found, acknowledged)));
     }
 
-    private static List<TopicIdPartition> forgotten(ShareFetchRequestData body) {
+    private static List<PartitionId> forgotten(ShareFetchRequestData body) {
         return body.forgottenTopicsData().stream()
-                .flatMap(topic -> topic.partitions().stream().map(partition -> key(topic.topicId(), partition)))
+                .flatMap(topic ->
+                        topic.partitions().stream().map(partition -> new PartitionId(topic.topicId(), partition)))
                 .toList();
     }
 
@@ -119,8 +114,8 @@ final class ShareFetchHandler {
     private ApiMessage response(
             ShareSession session,
             Session connection,
-            Map<TopicIdPartition, PartitionData> found,
-            Map<TopicIdPartition, Errors> acknowledged) {
+            Map<PartitionId, PartitionData> found,
+            Map<PartitionId, Errors> acknowledged) {
         acknowledged.forEach((key, error) -> found.computeIfAbsent(key, WaitingShareFetch::empty)
                 .setAcknowledgeErrorCode(error.code())
                 .setAcknowledgeErrorMessage(messageOf(error)));
@@ -167,10 +162,10 @@ final class ShareFetchHandler {
         if (error != Errors.NONE) {
             return CompletableFuture.completedFuture(new ShareAcknowledgeResponseData().setErrorCode(error.code()));
         }
-        Map<TopicIdPartition, List<Batch>> batches = new LinkedHashMap<>();
+        Map<PartitionId, List<Batch>> batches = new LinkedHashMap<>();
         body.topics().forEach(topic -> topic.partitions()
                 .forEach(partition -> batches.put(
-                        key(topic.topicId(), partition.partitionIndex()),
+                        new PartitionId(topic.topicId(), partition.partitionIndex()),
                         partition.acknowledgementBatches().stream()
                                 .map(batch ->
                                         new Batch(batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes()))
@@ -184,7 +179,7 @@ final class ShareFetchHandler {
                 .thenApply(acknowledged -> response(session, acknowledged));
     }
 
-    private static ApiMessage response(ShareSession session, Map<TopicIdPartition, Errors> acknowledged) {
+    private static ApiMessage response(ShareSession session, Map<PartitionId, Errors> acknowledged) {
         ShareAcknowledgeResponseData response = new ShareAcknowledgeResponseData()
                 .setAcquisitionLockTimeoutMs(session.group().rules().lockMs());
         acknowledged.forEach((key, error) -> {
@@ -204,14 +199,14 @@ final class ShareFetchHandler {
     }
 
     /** @param last whether the session ends with this request */
-    private CompletableFuture<Map<TopicIdPartition, Errors>> acknowledge(
+    private CompletableFuture<Map<PartitionId, Errors>> acknowledge(
             ShareSession session,
             Session connection,
-            Map<TopicIdPartition, List<Batch>> batches,
+            Map<PartitionId, List<Batch>> batches,
             boolean mayRenew,
             boolean last) {
         ShareLookup lookup = new ShareLookup(context.leader().partitions(), connection);
-        Map<TopicIdPartition, Errors> results = new LinkedHashMap<>();
+        Map<PartitionId, Errors> results = new LinkedHashMap<>();
         Map<Partition, List<Acknowledgement>> valid = new LinkedHashMap<>();
         batches.forEach((key, each) -> {
             ShareLookup.Found found = lookup.find(key);
@@ -231,8 +226,8 @@ final class ShareFetchHandler {
             sessions.close(session);
         }
         return Tasks.all(List.copyOf(pending.values())).thenApply(done -> {
-            pending.forEach(
-                    (partition, error) -> results.put(key(partition.topicId(), partition.partition()), error.join()));
+            pending.forEach((partition, error) ->
+                    results.put(new PartitionId(partition.topicId(), partition.partition()), error.join()));
             return results;
         });
     }

@@ -3,12 +3,12 @@ package io.kagami.broker.api.share;
 import io.kagami.broker.api.HostPort;
 import io.kagami.broker.api.fetch.FetchHandler;
 import io.kagami.broker.core.cluster.ClusterImage;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import java.util.function.Predicate;
-import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Finds the partitions of one request, with the checks in Kafka's order. */
@@ -31,7 +31,7 @@ final class ShareLookup {
         this.readable = FetchHandler.readableTopics(connection.access());
     }
 
-    Found find(TopicIdPartition key) {
+    Found find(PartitionId key) {
         TopicImage topic = partitions.image().topic(key.topicId()).orElse(null);
         if (topic == null || !readable.test(topic.name())) {
             return new Found(null, topic == null ? Errors.UNKNOWN_TOPIC_ID : Errors.TOPIC_AUTHORIZATION_FAILED);
@@ -46,7 +46,7 @@ final class ShareLookup {
     }
 
     /** For a client that was told NOT_LEADER_OR_FOLLOWER (KIP-951). */
-    Leader leaderOf(TopicIdPartition key) {
+    Leader leaderOf(PartitionId key) {
         ClusterImage image = partitions.image();
         return image.topic(key.topicId())
                 .filter(topic -> key.partition() < topic.partitions())

@@ -1,6 +1,7 @@
 package io.kagami.broker.api.share;
 
 import io.kagami.broker.coordinator.CoordinatorMemory;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.share.LedShareGroup;
 import java.util.ArrayList;
@@ -9,7 +10,6 @@ import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.requests.ShareRequestMetadata;
 
 /** One member's share session on this broker: the partitions that it fetches. Thread-safe. */
@@ -25,7 +25,7 @@ final class ShareSession {
     private final CoordinatorMemory.Share memory;
 
     /** The value is whether a fetch has looked at it. */
-    private final Map<TopicIdPartition, Boolean> partitions = new LinkedHashMap<>();
+    private final Map<PartitionId, Boolean> partitions = new LinkedHashMap<>();
 
     private int epoch = 1;
     private volatile boolean closed;
@@ -59,7 +59,7 @@ final class ShareSession {
     }
 
     /** False, with nothing changed, if there is no heap for them. */
-    synchronized boolean update(Collection<TopicIdPartition> added, Collection<TopicIdPartition> forgotten) {
+    synchronized boolean update(Collection<PartitionId> added, Collection<PartitionId> forgotten) {
         long growth = (partitions.isEmpty() ? ownBytes() : 0)
                 + PARTITION_BYTES
                         * added.stream()
@@ -79,14 +79,14 @@ final class ShareSession {
     }
 
     /** Each epoch begins with another partition, so that none starves. */
-    synchronized List<TopicIdPartition> partitions() {
-        List<TopicIdPartition> all = new ArrayList<>(partitions.keySet());
+    synchronized List<PartitionId> partitions() {
+        List<PartitionId> all = new ArrayList<>(partitions.keySet());
         Collections.rotate(all, -epoch);
         return all;
     }
 
     /** True once for each time that the partition was added. */
-    synchronized boolean isFirstUse(TopicIdPartition partition) {
+    synchronized boolean isFirstUse(PartitionId partition) {
         return partitions.replace(partition, false, true);
     }
 

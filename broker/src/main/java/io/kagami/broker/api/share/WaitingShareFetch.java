@@ -1,6 +1,7 @@
 package io.kagami.broker.api.share;
 
 import io.kagami.broker.api.fetch.FetchReader;
+import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.share.Acquisition;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.share.ShareLeader;
@@ -23,7 +24,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BooleanSupplier;
-import org.apache.kafka.common.TopicIdPartition;
 import org.apache.kafka.common.message.ShareFetchRequestData;
 import org.apache.kafka.common.message.ShareFetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
@@ -49,8 +49,8 @@ final class WaitingShareFetch {
     private final Session connection;
     private final int bytesMax;
     private final long deadlineMs;
-    private final Map<TopicIdPartition, PartitionData> found = new LinkedHashMap<>();
-    private final CompletableFuture<Map<TopicIdPartition, PartitionData>> result = new CompletableFuture<>();
+    private final Map<PartitionId, PartitionData> found = new LinkedHashMap<>();
+    private final CompletableFuture<Map<PartitionId, PartitionData>> result = new CompletableFuture<>();
     private int bytes;
     private int records;
 
@@ -64,7 +64,7 @@ final class WaitingShareFetch {
     }
 
     /** The result has the partitions with records or an error, or else those of a new session. Call it once, from any thread. */
-    CompletableFuture<Map<TopicIdPartition, PartitionData>> start() {
+    CompletableFuture<Map<PartitionId, PartitionData>> start() {
         onConnection(this::look);
         return result;
     }
@@ -89,7 +89,7 @@ final class WaitingShareFetch {
             result.complete(found);
             return;
         }
-        Map<TopicIdPartition, ShareReader> readers = readers();
+        Map<PartitionId, ShareReader> readers = readers();
         long leftMs = deadlineMs - context.leader().nowMs();
         if (leftMs <= 0 || !found.isEmpty() || hasMinBytes(readers)) {
             readers.forEach((key, reader) -> read(key, reader, () -> acquire(key, reader)));
@@ -104,10 +104,10 @@ final class WaitingShareFetch {
         }
     }
 
-    private Map<TopicIdPartition, ShareReader> readers() {
+    private Map<PartitionId, ShareReader> readers() {
         ShareLookup lookup = new ShareLookup(context.leader().partitions(), connection);
-        Map<TopicIdPartition, ShareReader> readers = new LinkedHashMap<>();
-        for (TopicIdPartition key : session.partitions()) {
+        Map<PartitionId, ShareReader> readers = new LinkedHashMap<>();
+        for (PartitionId key : session.partitions()) {
             ShareLookup.Found each = lookup.find(key);
             if (each.partition() == null) {
                 found.put(
@@ -125,7 +125,7 @@ final class WaitingShareFetch {
         return readers;
     }
 
-    private boolean hasMinBytes(Map<TopicIdPartition, ShareReader> readers) {
+    private boolean hasMinBytes(Map<PartitionId, ShareReader> readers) {
         int wanted = Math.min(request.minBytes(), bytesMax);
         if (wanted <= 1) {
             return true;
@@ -135,7 +135,7 @@ final class WaitingShareFetch {
         return available.sum() >= wanted;
     }
 
-    private void acquire(TopicIdPartition key, ShareReader reader) throws IOException {
+    private void acquire(PartitionId key, ShareReader reader) throws IOException {
         if (records >= request.maxRecords() || (bytes > 0 && bytes >= bytesMax)) {
             return;
         }
@@ -152,7 +152,7 @@ final class WaitingShareFetch {
         }
     }
 
-    private void read(TopicIdPartition key, ShareReader reader, Read step) {
+    private void read(PartitionId key, ShareReader reader, Read step) {
         try {
             if (!found.containsKey(key)) {
                 step.run();
@@ -167,7 +167,7 @@ final class WaitingShareFetch {
         }
     }
 
-    static PartitionData empty(TopicIdPartition key) {
+    static PartitionData empty(PartitionId key) {
         return new PartitionData().setPartitionIndex(key.partition()).setRecords(FetchReader.empty());
     }
 
