@@ -68,6 +68,7 @@ public final class RaftCluster implements Cluster {
     private final ClusterMachine machine;
     private final Consumer<Throwable> fatal;
     private final PartitionRoom room;
+    private final SettingsRoom settings;
 
     private volatile RaftLoop raft;
     private volatile boolean failed;
@@ -91,6 +92,7 @@ public final class RaftCluster implements Cluster {
         this.proposals = new Proposals(session);
         this.loop = new MetadataLoop(this::fail);
         this.machine = new ClusterMachine(proposals, loop);
+        this.settings = new SettingsRoom(machine::state, replicasMax);
     }
 
     /** As the other, ending the process when the metadata log fails. */
@@ -486,6 +488,9 @@ public final class RaftCluster implements Cluster {
     }
 
     private <T> CompletionStage<T> propose(ClusterRecord record, BiFunction<ClusterState, ClusterState, T> answer) {
-        return proposals.propose(raft::propose, record, answer);
+        // An offline tool imports existing state or restores a login, and its heap is not that of the node.
+        return link.equals(QuorumLink.OFFLINE)
+                ? proposals.propose(raft::propose, record, answer)
+                : settings.admit(record, () -> proposals.propose(raft::propose, record, answer));
     }
 }

@@ -26,6 +26,7 @@ public final class HeapPlan {
     private static final long CLOSED_SEGMENT_BYTES = 1 << 10;
     private static final long REQUEST_BYTES_MIN = 16 << 20;
     private static final long REQUEST_BYTES_MAX = 128 << 20;
+    private static final long SETTINGS_BYTES_MIN = 8 << 20;
     private static final long CLEANER_BYTES_DEFAULT = 128 << 20;
     private static final double CACHE_SCALE_MIN = 0.25;
     /** Larger than any heap, and small enough that sums do not overflow. */
@@ -96,6 +97,11 @@ public final class HeapPlan {
     public static long requestBytesMax() {
         return Math.max(
                 REQUEST_BYTES_MIN, Math.min(BYTES_MAX, Runtime.getRuntime().maxMemory()) / 8);
+    }
+
+    /** The limit on stored ACLs, SCRAM users, quotas and configs. They are usually tiny, so no share is set aside for them. */
+    public static long settingsBytesMax(long heapBytes) {
+        return Math.max(SETTINGS_BYTES_MIN, heapBytes / 8);
     }
 
     private static long sum(Map<Part, Long> limits) {

@@ -86,10 +86,10 @@ class GeneratedRequestsIT {
     @ParameterizedTest
     @MethodSource("seeds")
     void everyStretchOfEveryArrayLeavesTheBrokerServing(long seed) throws IOException {
-        // Stored metadata has no total limit, so each API that adds much of it gets its own broker.
+        // Replicas may take half of the heap, so each API that creates topics gets its own broker.
         Map<String, List<Api>> byBroker = apis().stream()
                 .collect(Collectors.groupingBy(
-                        api -> api.name().matches("Metadata|CreateTopics|CreateAcls|.*AlterConfigs") ? api.name() : "",
+                        api -> api.name().matches("Metadata|CreateTopics") ? api.name() : "",
                         TreeMap::new,
                         Collectors.toList()));
         for (List<Api> apis : byBroker.values()) {

@@ -55,6 +55,10 @@ public final class AclTable {
         this.prefixLengths = prefixLengths;
     }
 
+    long heapBytes() {
+        return entries.weight((key, acls) -> acls.weight((acl, owners) -> SettingsSize.ofAcl(acl)));
+    }
+
     public Stream<Acl> stream() {
         return entries.values().stream().flatMap(acls -> acls.keySet().stream());
     }

@@ -14,6 +14,7 @@ import java.util.NoSuchElementException;
 import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.ToLongBiFunction;
 
 /**
  * An immutable hash trie whose leaves are small maps, the chunks. {@link #with} and {@link #without} copy one chunk and the path to it, and
@@ -34,6 +35,8 @@ final class ChunkedMap<K, V> extends AbstractMap<K, V> {
 
     private final List<ChunkedMap<K, V>> branches;
     private final int size;
+    /** The result of {@link #weight} plus one, or 0 before the first call. */
+    private volatile long cachedWeight;
 
     private ChunkedMap(Map<K, V> chunk, List<ChunkedMap<K, V>> branches, int size) {
         this.chunk = chunk;
@@ -89,6 +92,24 @@ final class ChunkedMap<K, V> extends AbstractMap<K, V> {
     @Override
     public boolean containsKey(Object key) {
         return get(key) != null;
+    }
+
+    /** Sums over the entries. Nodes cache their sums, so only changed chunks are visited, and all versions of a map must get the same function. */
+    long weight(ToLongBiFunction<K, V> weigher) {
+        if (cachedWeight == 0) {
+            long sum = 0;
+            if (chunk == null) {
+                for (ChunkedMap<K, V> branch : branches) {
+                    sum += branch.weight(weigher);
+                }
+            } else {
+                for (Entry<K, V> entry : chunk.entrySet()) {
+                    sum += weigher.applyAsLong(entry.getKey(), entry.getValue());
+                }
+            }
+            cachedWeight = sum + 1;
+        }
+        return cachedWeight - 1;
     }
 
     ChunkedMap<K, V> with(K key, V value) {

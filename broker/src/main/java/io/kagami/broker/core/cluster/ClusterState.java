@@ -147,6 +147,15 @@ public final class ClusterState implements ClusterImage {
         return Optional.ofNullable(namesByLikeness.get(likeness(name)));
     }
 
+    /** The estimated heap of all ACLs, SCRAM users, quotas and configs. It visits only what has changed since an earlier state was asked. */
+    public long settingsBytes() {
+        return security.heapBytes()
+                + topics.weight((name, topic) -> SettingsSize.of("", topic.configs()))
+                + brokerConfigs.weight(SettingsSize::of)
+                + groupConfigs.weight(SettingsSize::of)
+                + subscriptions.weight(SettingsSize::of);
+    }
+
     /** Judges and applies one committed record. */
     public Applied apply(long atIndex, ClusterRecord record) {
         Optional<Refusal> refusal = Optional.ofNullable(record.check(this));

@@ -44,6 +44,10 @@ public final class SecurityState {
         return quotas;
     }
 
+    long heapBytes() {
+        return acls.heapBytes() + credentials.weight(SettingsSize::of) + quotas.weight(SettingsSize::ofQuotas);
+    }
+
     SecurityState with(AclTable table) {
         return new SecurityState(table, credentials, decoySeed, quotas);
     }

@@ -10,7 +10,7 @@ import java.util.TreeMap;
  * @param mirror the mirror that stored {@code synced}, or null
  */
 public record StoredGroupConfigs(Map<String, String> own, Map<String, String> synced, String mirror) {
-    private static final String MIRROR = "mirror.name";
+    static final String MIRROR = "mirror.name";
     private static final String SYNCED = "mirror.synced.";
     private static final StoredGroupConfigs NONE = new StoredGroupConfigs(Map.of(), Map.of(), null);
 

@@ -1,0 +1,127 @@
+package io.kagami.broker.core.cluster;
+
+import io.kagami.broker.core.cluster.ConfigRecord.BrokerConfigChanged;
+import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
+import io.kagami.broker.core.cluster.ConfigRecord.SubscriptionChanged;
+import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
+import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
+import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
+import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
+import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclOwners;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+
+/** Estimates the heap of settings: ACLs, SCRAM users, quotas and configs. */
+public final class SettingsSize {
+    private static final int ACL_BYTES = 480;
+    private static final int RESOURCE_BYTES = 160;
+    private static final int ENTRY_BYTES = 80;
+    /** Covers any number, so that replacing one is never growth. */
+    private static final int VALUE_BYTES_MIN = 48;
+
+    private static final String MARKER_PREFIX = "mirror.";
+    private static final int MARKER_CHARACTERS_FREE = 1_024;
+    private static final int SYNCED_CHARACTERS_FREE = 64;
+
+    private SettingsSize() {}
+
+    /**
+     * What the record would add to {@link ClusterState#settingsBytes}, without what must never be refused: new internal topics, and the ACLs and
+     * configs that protect a mirror topic. The number of topics bounds those.
+     */
+    public static long refusableGrowth(ClusterState state, ClusterRecord record) {
+        if (record instanceof AclsChanged acls) {
+            return AclOwners.isSystem(acls.owner())
+                    ? 0
+                    : aclGrowth(state.security().acls(), acls);
+        } else if (record instanceof CredentialsChanged user) {
+            return growth(user.user(), state.security().credentials().get(user.user()), user.changes());
+        } else if (record instanceof QuotasChanged quotas) {
+            return growth(nameOf(quotas.entity()), state.security().quotas().get(quotas.entity()), quotas.changes());
+        } else if (record instanceof BrokerConfigChanged broker) {
+            return growth(broker.broker(), state.brokerConfigs().get(broker.broker()), broker.changes());
+        } else if (record instanceof GroupConfigChanged group) {
+            return growth(group.group(), state.groupConfigs().get(group.group()), group.changes());
+        } else if (record instanceof SubscriptionChanged metrics) {
+            return growth(metrics.name(), state.subscriptions().get(metrics.name()), metrics.changes());
+        } else if (record instanceof TopicConfigChanged configs) {
+            return state.topic(configs.id())
+                    .map(topic -> topicGrowth(topic.mirror(), topic.configs(), configs.changes()))
+                    .orElse(0L);
+        } else if (record instanceof TopicCreated topic && !OwnTopics.contains(topic.name())) {
+            return topicGrowth(topic.mirror(), Map.of(), topic.configs());
+        }
+        return 0;
+    }
+
+    /** Whether the record stores ACLs or group configs of a mirror's source. */
+    public static boolean isSynced(ClusterRecord record) {
+        return (record instanceof AclsChanged acls && !acls.owner().equals(AclOwners.MANUAL))
+                || (record instanceof GroupConfigChanged group
+                        && group.changes().get(StoredGroupConfigs.MIRROR) != null);
+    }
+
+    private static long aclGrowth(AclTable table, AclsChanged change) {
+        long added = change.added().stream()
+                .filter(acl -> table.owners(acl).isEmpty())
+                .mapToLong(SettingsSize::ofAcl)
+                .sum();
+        long removed = change.removed().stream()
+                .filter(acl -> table.owners(acl).equals(Set.of(change.owner())))
+                .mapToLong(SettingsSize::ofAcl)
+                .sum();
+        return added - removed;
+    }
+
+    private static long topicGrowth(String mirror, Map<String, String> stored, Map<String, String> changes) {
+        Map<String, String> refusable = new HashMap<>(changes);
+        if (mirror != null) {
+            refusable.entrySet().removeIf(entry -> isProtected(entry.getKey(), entry.getValue()));
+        }
+        return growth("", stored, refusable);
+    }
+
+    private static boolean isProtected(String key, String value) {
+        return value != null
+                && value.length() <= (key.startsWith(MARKER_PREFIX) ? MARKER_CHARACTERS_FREE : SYNCED_CHARACTERS_FREE);
+    }
+
+    private static long growth(String name, Map<String, String> storedOrNull, Map<String, String> changes) {
+        Map<String, String> stored = Objects.requireNonNullElse(storedOrNull, Map.of());
+        return of(name, ClusterState.Change.changed(stored, changes)) - of(name, stored);
+    }
+
+    static long ofAcl(Acl acl) {
+        return ACL_BYTES + ofText(acl.name()) + ofText(acl.principal()) + ofText(acl.host());
+    }
+
+    static long ofQuotas(QuotaEntity entity, Map<String, String> values) {
+        return of(nameOf(entity), values);
+    }
+
+    private static String nameOf(QuotaEntity entity) {
+        return Objects.toString(entity.user(), "") + Objects.toString(entity.clientId(), "");
+    }
+
+    static long of(String name, Map<String, String> values) {
+        long bytes = values.isEmpty() ? 0 : RESOURCE_BYTES + ofText(name);
+        for (Map.Entry<String, String> entry : values.entrySet()) {
+            bytes += ENTRY_BYTES + ofText(entry.getKey()) + Math.max(VALUE_BYTES_MIN, ofText(entry.getValue()));
+        }
+        return bytes;
+    }
+
+    /** The string, and its UTF-8 in a snapshot. */
+    private static long ofText(String text) {
+        for (int i = 0; i < text.length(); i++) {
+            if (text.charAt(i) > Byte.MAX_VALUE) {
+                return 6L * text.length();
+            }
+        }
+        return 2L * text.length();
+    }
+}
