@@ -48,6 +48,12 @@ final class RemovalHolds {
             case SOURCE_MISTAKE -> isStartHeld(partition) ? partition.view().startOffset() : NONE;
             case LAST_COPY ->
                 heldFromClients(partition).any() ? partition.view().startOffset() : NONE;
+            case LAST_COPY_KEYS ->
+                heldAfterStop(partition).any() ? partition.view().startOffset() : NONE;
+            case LAST_COPY_SIZE ->
+                heldAfterStop(partition).any() && exceedsRetentionBytes(partition)
+                        ? partition.view().startOffset()
+                        : NONE;
             case PUSH -> pushedEnd(partition);
             case FOLLOWERS -> partition.role().removalBound();
         };
@@ -55,12 +61,20 @@ final class RemovalHolds {
 
     /** Kafka Streams must be able to purge, and an operator to free a full disk. */
     HeldRecords heldFromClients(LocalPartition partition) {
+        return RetentionRules.isRepartitionTopic(partition.topic()) || partition.needsSpace()
+                ? HeldRecords.NONE
+                : heldAfterStop(partition);
+    }
+
+    private static boolean exceedsRetentionBytes(LocalPartition partition) {
+        long limit = partition.log().options().retention().bytes();
+        return limit >= 0 && partition.view().sizeInBytes() > limit;
+    }
+
+    private HeldRecords heldAfterStop(Partition partition) {
         return image.get()
                 .topic(partition.topicId())
-                .filter(topic -> topic.mirror() != null
-                        && !topic.mirrored()
-                        && !RetentionRules.isRepartitionTopic(topic.name())
-                        && !partition.needsSpace())
+                .filter(topic -> topic.mirror() != null && !topic.mirrored())
                 .map(topic -> HeldRecords.marked(topic.configs()))
                 .orElse(HeldRecords.NONE);
     }

@@ -250,7 +250,8 @@ public enum StatusCode {
                     "held until it is undone (docs/mirror/undo.md), or `kagami mirrors recover {mirror} --topics {topic} --accept-config` deletes the held records: {change}")),
     CONFIG_NOT_APPLIED(config("held and not applied: {change}")),
     HELD_AFTER_STOP(config(
-            "this cluster may have the only copy of records that the source has {removed}, so it refuses DeleteRecords and configs that remove more;"
+            "this cluster may have the only copy of records that the source has {removed}, so it suspends compaction and retention.bytes,"
+                    + " and refuses DeleteRecords and configs that remove more;"
                     + " see docs/mirror/undo.md, or end that protection with the topic config {config}")),
     ACCEPT_REMOVES("accepting the held changes removes {records} of the present records, without salvage"),
     ACCEPT_REMOVES_AT_MOST(

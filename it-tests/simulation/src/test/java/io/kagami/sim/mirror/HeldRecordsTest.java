@@ -17,8 +17,10 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.IsolationLevel;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.protocol.Errors;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.Record;
 import org.apache.kafka.common.record.internal.RecordBatch;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -316,6 +318,41 @@ class HeldRecordsTest extends PartitionScenarios {
                     .noneMatch(notice -> notice.is(StatusCode.RESTORE_KEEPS_HELD));
             settle();
             assertNotHeld();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "cleanup.policy, compact, true",
+        "cleanup.policy, compact, false",
+        "retention.bytes, 2000, true",
+        "retention.bytes, 2000, false"
+    })
+    void writesAfterAFailoverDisplaceNoRecordUntilTheHoldEnds(String key, String value, boolean restores) {
+        simulate(1, Map.of(key, value, "min.cleanable.dirty.ratio", "0.01"), () -> {
+            change(Map.of("cleanup.policy", "delete", "retention.ms", "1000"));
+            source.trim(30);
+            revert();
+            ok(world.operator.stop("t0"));
+            long held = readable();
+            for (int i = 0; i < 4; i++) {
+                SimpleRecord record =
+                        new SimpleRecord(world.source.env.wallMs(), new byte[] {(byte) i}, new byte[1000]);
+                world.applications.retry(() -> world.applications.records.produce(
+                        T0, null, MemoryRecords.withRecords(Compression.NONE, record)));
+                world.run(2_000);
+            }
+            settle();
+            assertThat(readable()).isPositive().isEqualTo(held);
+            if (restores) {
+                ok(world.operator.restore("t0"));
+                settle();
+                assertThat(readable()).isGreaterThanOrEqualTo(value.equals("compact") ? 3 : 30);
+            } else {
+                world.setTopicConfig("t0", RetentionRules.START_HELD, "false");
+                settle();
+                assertThat(readable()).isZero();
+            }
         });
     }
 
