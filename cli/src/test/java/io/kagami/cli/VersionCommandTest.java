@@ -34,7 +34,7 @@ class VersionCommandTest {
                         "commit",
                         BuildInfo.CURRENT.commit(),
                         "formatVersion",
-                        8L));
+                        9L));
         assertThat(shell.cluster.asked).isEmpty();
     }
 

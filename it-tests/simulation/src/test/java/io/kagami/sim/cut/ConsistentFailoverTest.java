@@ -202,8 +202,8 @@ class ConsistentFailoverTest {
                     .contains(StatusCode.TAIL_RECOMPUTED);
             assertThat(world.ledger())
                     .filteredOn(entry -> entry.kind() == LedgerEntry.Kind.TAIL_SALVAGED)
-                    .extracting(LedgerEntry::firstOffset, LedgerEntry::lastOffset)
-                    .containsExactly(tuple(1L, 1L));
+                    .extracting(LedgerEntry::partition, LedgerEntry::firstOffset, LedgerEntry::lastOffset)
+                    .containsExactlyInAnyOrder(tuple(SHARED.partition(), 1L, 1L), tuple(LAGGING.partition(), 0L, 0L));
         });
     }
 

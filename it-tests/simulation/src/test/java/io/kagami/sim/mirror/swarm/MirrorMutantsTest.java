@@ -49,7 +49,7 @@ class MirrorMutantsTest extends MutantSuite {
                     "the check ignores the source of a stopped topic",
                     Invariant.READINESS,
                     Scenario.DRILL_LEAVES_A_TOPIC_STOPPED::run,
-                    never("mirror/coordinator/stop/StoppedTopics", "growth.offsets() > knownLoss(receipt)")),
+                    never("mirror/coordinator/tail/TailWatch", "unsaved > knownLoss(topic)")),
             mutant(
                     "the check counts records that are not replicated",
                     Invariant.READINESS,
@@ -140,8 +140,8 @@ class MirrorMutantsTest extends MutantSuite {
                     Scenario.UNCLEAN_ELECTION::run,
                     edit(
                             "mirror/align/LogTruncator",
-                            "mirror.ledger().add(entry(part, plan, at, salvaged))",
-                            "CompletableFuture.completedFuture(entry(part, plan, at, salvaged))")),
+                            "return mirror.ledger().add(entry);",
+                            "return CompletableFuture.completedFuture(entry);")),
             mutant(
                     "producers are reset before the epoch is raised",
                     Invariant.CLEAN_STOP,
