@@ -676,6 +676,7 @@ public final class Alignment {
     }
 
     private void putAt(Run run, long offset, Runnable then) {
+        run.part().fetch().onCopyStart();
         truncator.change(
                 run.part(),
                 mirror.local().remove(run.part().id(), Removal.restartAt(offset, Removal.Reason.SOURCE_START)),

@@ -49,6 +49,7 @@ public final class PartitionFetch {
     private long sourceEnd = -1;
     private long reviewedOffset;
     private long reviewedInAction;
+    private long copyStart;
     private Moment measuredAt = Moment.NEVER;
     private Moment caughtUpAt = Moment.NEVER;
     private ReplicatedCatchUp replicated = new ReplicatedCatchUp();
@@ -169,7 +170,12 @@ public final class PartitionFetch {
 
     /** The source's deletions below this offset are ordinary, or salvaged. A new action may have truncated the log, and so resets it. */
     public long reviewedOffset() {
-        return reviewedInAction == owner().action() ? reviewedOffset : 0;
+        return Math.max(copyStart, reviewedInAction == owner().action() ? reviewedOffset : 0);
+    }
+
+    /** A copy begins with a whole batch, whose first records the source may have deleted long ago. They need no review. */
+    public void onCopyStart() {
+        copyStart = sourceStart;
     }
 
     void onReviewed(long offset) {
@@ -332,6 +338,7 @@ public final class PartitionFetch {
 
     /** The whole log was truncated to be copied again. */
     public void onLogEmptied() {
+        onCopyStart();
         caughtUpAt = Moment.NEVER;
         replicated = new ReplicatedCatchUp();
     }

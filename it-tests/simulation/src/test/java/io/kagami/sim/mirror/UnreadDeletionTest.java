@@ -199,6 +199,22 @@ class UnreadDeletionTest extends PartitionScenarios {
     }
 
     @Test
+    void aCopyThatBeginsInsideABatchReportsNoEarlierDeletion() {
+        simulate(() -> {
+            createTopic();
+            source.appendBatch(5, 10);
+            commit(GROUP, 1);
+            source.trim(3);
+            fillAndMirror();
+            ok(world.operator.recover(topic, Permit.RECOPY));
+            world.run(SETTLE_MS);
+
+            assertThat(copy().start()).isEqualTo(3);
+            assertThat(world.ledger()).extracting(LedgerEntry::kind).containsExactly(LedgerEntry.Kind.FAILBACK_CUT);
+        });
+    }
+
+    @Test
     void aMarkerIsNoUnreadRecord() {
         simulate(() -> {
             begin();
