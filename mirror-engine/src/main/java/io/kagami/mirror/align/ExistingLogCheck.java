@@ -186,11 +186,46 @@ final class ExistingLogCheck {
         if (topic.mirror() == null || (startsOver && !restores())) {
             return;
         }
+        if (restores() && mirror.cluster().hasFormat9()) {
+            checkReplacedValues(log);
+        }
         open++;
         recopyCheck.run(
                 log,
                 restores(),
                 reason -> reason.ifPresentOrElse(why -> addRecopy(log, why), this::finishedOne),
+                problem -> fail(log.id(), problem));
+    }
+
+    /** A mistake that follows the failover has had no hold, so compaction may have replaced values that no recopy can return. */
+    private void checkReplacedValues(RecopyCheck.Log log) {
+        long common = log.common().common();
+        long deletedEnd = Math.min(log.common().sourceStart(), common);
+        if (deletedEnd <= log.at().startOffset()
+                || mirror.local()
+                        .log(log.id())
+                        .filter(local -> local.view().replacedTo() > common)
+                        .isEmpty()) {
+            return;
+        }
+        open++;
+        recopyCheck.keepsDeleted(
+                log.id().topic(),
+                keeps -> {
+                    if (keeps
+                            || !mirror.destinationConfigs(mirror.cluster()
+                                            .configs()
+                                            .overrides(log.id().topic()))
+                                    .value("cleanup.policy")
+                                    .contains("delete")) {
+                        recopies.add(new TruncationPreview.Recopy(
+                                log.id().partition(),
+                                RecopyReason.REPLACED,
+                                log.at().startOffset(),
+                                deletedEnd));
+                    }
+                    finishedOne();
+                },
                 problem -> fail(log.id(), problem));
     }
 

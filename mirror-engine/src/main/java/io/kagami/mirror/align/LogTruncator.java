@@ -331,12 +331,15 @@ final class LogTruncator {
         long first =
                 Math.max(part.fetch().sourceStart(), mirror.leftOut(part.id()).endOffset());
         long from = log.isEmpty() && log.endOffset() <= first ? 0 : log.endOffset();
+        // A restore reports replaced values that the source has deleted, and no copy returns those.
+        long lostBelow = mirror.isRestoring(part.id().topic()) ? first : 0;
         mirror.onLoop(
                 mirror.ledger()
                         .repaired(
                                 part.id().topicId(),
                                 part.id().partition(),
-                                finding -> finding.firstOffset() >= from,
+                                finding -> finding.firstOffset() >= from
+                                        && (finding.kind() != Kind.COPY_SUSPECT || finding.lastOffset() >= lostBelow),
                                 "they were truncated, and are copied again"),
                 done -> {},
                 failure -> LOG.atWarn()

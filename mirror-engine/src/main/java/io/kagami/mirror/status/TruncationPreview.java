@@ -82,6 +82,8 @@ public record TruncationPreview(
         RECORDED("the loss ledger has an unacknowledged finding for it"),
         /** The restore leaves the difference. It is sent from format version 9. */
         HELD("the log may differ from the source's; a recopy would have removed held records"),
+        /** As {@link #HELD}. */
+        REPLACED("writes since the failover may have replaced values that the source has deleted"),
         UNKNOWN("its leader found a difference");
 
         private final String text;

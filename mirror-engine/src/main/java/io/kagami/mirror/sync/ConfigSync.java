@@ -557,6 +557,15 @@ public final class ConfigSync {
                     (count > 0 ? heldFirst : others).add(topic);
                 }
             }
+            // A stopped topic grows for as long as its hold lasts, so its alert must not end.
+            for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
+                if (topic.role().isStopped()
+                        && HeldRecords.marked(destination(topic.name())).any()) {
+                    held++;
+                    reverted++;
+                    heldFirst.add(topic.name());
+                }
+            }
             heldFirst.addAll(others);
             List<Notice> notes = differences(heldFirst, NOTES_MAX);
             mirror.meters().configsHeld(held, reverted);
@@ -581,6 +590,8 @@ public final class ConfigSync {
     /** The config differences while anything is held, also if the round has failed. */
     List<Notice> heldNotices() {
         List<Notice> notes = timer.last().notes();
-        return notes.stream().anyMatch(note -> note.is(StatusCode.CONFIG_HELD)) ? notes : List.of();
+        return notes.stream().anyMatch(note -> note.is(StatusCode.CONFIG_HELD) || note.is(StatusCode.HELD_AFTER_STOP))
+                ? notes
+                : List.of();
     }
 }

@@ -537,6 +537,8 @@ public enum StatusCode {
     RESTORE_RECOPIES("partition {partitions} is copied again, because {reason}"),
     RESTORE_KEEPS_HELD(
             "held changes stay held; records that the source has {removed} are kept if the destination still has them"),
+    RESTORE_MISSES_VALUES(
+            "in partition {partitions}, keys that were written since the failover may be left without a value, because compaction has replaced the earlier one and the source has deleted it"),
     RESTORE_SKIPS_RECOPY(
             "partition {partitions} may differ from the source, but is not copied again, because that would remove held records"),
     RESTORE_RESETS_OFFSETS("these groups get the source's offsets: {groups}"),

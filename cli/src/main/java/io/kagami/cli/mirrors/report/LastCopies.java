@@ -35,6 +35,9 @@ record LastCopies(MirrorDescription mirror, List<TopicSummary> topics) {
                 mirror.health().held().stream()
                         .filter(note -> note.is(StatusCode.CONFIG_HELD))
                         .map(note -> note.values().get("topic")));
+        mirror.health().held().stream()
+                .filter(note -> note.is(StatusCode.HELD_AFTER_STOP))
+                .forEach(note -> findings.setUrgent(note.code(), note.text(context)));
         tails().forEach(note -> findings.setUrgent(note.code(), note.text(context)));
         findings.setMinor(StatusCode.CONFIG_EXCLUDED.name());
     }

@@ -335,14 +335,9 @@ class HeldRecordsTest extends PartitionScenarios {
             revert();
             ok(world.operator.stop("t0"));
             long held = readable();
-            for (int i = 0; i < 4; i++) {
-                SimpleRecord record =
-                        new SimpleRecord(world.source.env.wallMs(), new byte[] {(byte) i}, new byte[1000]);
-                world.applications.retry(() -> world.applications.records.produce(
-                        T0, null, MemoryRecords.withRecords(Compression.NONE, record)));
-                world.run(2_000);
-            }
-            settle();
+            overwriteKeys();
+            assertThat(gauge("topics.with.held.records")).isOne();
+            assertThat(health().held()).anyMatch(notice -> notice.is(StatusCode.HELD_AFTER_STOP));
             assertThat(readable()).isPositive().isEqualTo(held);
             if (restores) {
                 ok(world.operator.restore("t0"));
@@ -353,6 +348,33 @@ class HeldRecordsTest extends PartitionScenarios {
                 settle();
                 assertThat(readable()).isZero();
             }
+        });
+    }
+
+    /** Writes the keys of the mirrored records again, in segments of their own. */
+    private void overwriteKeys() {
+        for (int i = 0; i < 4; i++) {
+            SimpleRecord record = new SimpleRecord(world.source.env.wallMs(), new byte[] {(byte) i}, new byte[1000]);
+            world.applications.retry(() ->
+                    world.applications.records.produce(T0, null, MemoryRecords.withRecords(Compression.NONE, record)));
+            world.run(2_000);
+        }
+        settle();
+    }
+
+    @Test
+    void aRestoreReportsValuesThatADrillReplacedBeforeTheSourceDeletedThem() {
+        simulate(1, COMPACT, () -> {
+            ok(world.operator.stop("t0"));
+            overwriteKeys();
+            change(Map.of("cleanup.policy", "delete", "retention.ms", "1000"));
+            source.trim(30);
+
+            assertThat(List.of(world.operator.restore("t0", Permit.DRY_RUN), world.operator.restore("t0")))
+                    .allMatch(response ->
+                            causes(response).stream().anyMatch(notice -> notice.is(StatusCode.RESTORE_MISSES_VALUES)));
+            assertThat(world.ledger())
+                    .anyMatch(entry -> entry.kind() == LedgerEntry.Kind.COPY_SUSPECT && entry.lastOffset() == 29);
         });
     }
 

@@ -191,6 +191,8 @@ public final class ExistingTopicCheck {
                     .toList());
             if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.HELD) {
                 notices.add(StatusCode.RESTORE_SKIPS_RECOPY.of(partitions));
+            } else if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.REPLACED) {
+                notices.add(StatusCode.RESTORE_MISSES_VALUES.of(partitions));
             } else if (!partitions.isEmpty()) {
                 notices.add(
                         restores
@@ -225,7 +227,9 @@ public final class ExistingTopicCheck {
     private CompletionStage<Void> recordGaps(TruncationPreview preview) {
         List<MirrorPartition> ids = mirror.partitionsOf(destination);
         return CompletableFuture.allOf(preview.recopies().stream()
-                .filter(gap -> !permits.contains(Permit.RESTORE) || gap.reason() == TruncationPreview.RecopyReason.HELD)
+                .filter(gap -> !permits.contains(Permit.RESTORE)
+                        || gap.reason() == TruncationPreview.RecopyReason.HELD
+                        || gap.reason() == TruncationPreview.RecopyReason.REPLACED)
                 .map(gap -> ids.get(gap.partition())
                         .ledgerEntry(
                                 mirror.executor().nowMs(),

@@ -268,7 +268,7 @@ class MirrorMutantsTest extends MutantSuite {
                     Scenario.FOLLOWER_AHEAD_OF_NEW_LEADER::run,
                     edit(
                             "broker/partition/LocalPartition",
-                            "applied(pending, truncate(pending.truncation()),",
+                            "applied(pending, remover.applyStored(pending.truncation()),",
                             "applied(pending, false,")),
             mutant(
                     "a truncation is reported before it is flushed",
