@@ -112,7 +112,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read."
+          summary: "The source of mirror {{ $labels.mirror }} has deleted records that a group had not read, or records of a compacted topic."
           remedy: "To bring them back, follow docs/mirror/undo.md. kagami ledger --mirror={{ $labels.mirror }} names the groups and the salvage files."
 
       - alert: KagamiMirrorRetentionGap

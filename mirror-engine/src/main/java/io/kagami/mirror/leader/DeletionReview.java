@@ -105,7 +105,21 @@ public final class DeletionReview implements DeletionCheck {
         CompletableFuture<Optional<Mistake>> findMistake() {
             // A copy-back reads other nodes, so it needs them only if the deletion has passed a group.
             return (handedOver ? CompletableFuture.completedFuture(true) : losesRecordFrom(startOffset))
-                    .thenCompose(loses -> loses ? readGroups(!isRepartitionTopic()) : ORDINARY);
+                    .thenCompose(loses -> loses ? judge() : ORDINARY);
+        }
+
+        /** Kafka purges no topic that is only compacted, so a wrong policy was reverted. The readers of such a topic often have no group. */
+        private CompletableFuture<Optional<Mistake>> judge() {
+            boolean onlyCompacted = configs.last(id.topic())
+                    .filter(onSource -> "compact".equals(onSource.values().get("cleanup.policy")))
+                    .isPresent();
+            if (!onlyCompacted || handedOver || mirror.config().syncs().destructiveConfigs()) {
+                return readGroups(!isRepartitionTopic());
+            }
+            return CompletableFuture.completedFuture(Optional.of(new Mistake(
+                    id,
+                    new Removal.Extent(startOffset, endOffset),
+                    "the source deleted these offsets, although its cleanup.policy is compact")));
         }
 
         private boolean isRepartitionTopic() {

@@ -16,7 +16,7 @@ public interface DeletionCheck {
      */
     record Deletion(MirrorPartition id, long startOffset, long endOffset, long sourceEnd) {}
 
-    /** A deletion of these offsets has passed a group. The cause names the groups and their first unread offset. */
+    /** A deletion of these offsets that is neither retention nor a purge. The cause names any groups that it has passed, and their first unread offset. */
     record Mistake(MirrorPartition id, Extent deleted, String cause) {
         public LedgerEntry entry(long nowMs, Optional<Salvaged> file) {
             return entry(nowMs, deleted.endOffset(), file.isPresent() ? "" : "; not salvaged", file);

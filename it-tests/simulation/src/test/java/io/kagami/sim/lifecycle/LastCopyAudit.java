@@ -84,6 +84,7 @@ final class LastCopyAudit {
     private int acceptances;
     private long latestClockMs;
     private boolean wasMisconfigured;
+    private boolean wasOnlyCompacted;
     private boolean hadOffset;
     private List<?> observed = List.of();
 
@@ -132,6 +133,7 @@ final class LastCopyAudit {
 
     private void observe() {
         wasMisconfigured |= topic.isMisconfigured();
+        wasOnlyCompacted |= topic.has("compact") && !topic.has("delete");
         if (acceptances > 0) {
             acceptCurrent();
         }
@@ -346,7 +348,7 @@ final class LastCopyAudit {
                 : List.of();
     }
 
-    /** Retention is no longer recognizable under other configs or by a slow clock, and a purge is not without the group's offset. */
+    /** Retention is no longer recognizable under other configs or by a slow clock, and a purge is not without the group's offset or after a change of the policy. */
     private void checkAlarms() {
         boolean hidesRetention = wasMisconfigured || world.mix.faults().contains(Fault.CLOCK_JUMP);
         for (LedgerEntry entry : ledger()) {
@@ -355,6 +357,7 @@ final class LastCopyAudit {
                             || topic.deletions.stream()
                                     .filter(deletion -> deletion.to() > entry.firstOffset())
                                     .anyMatch(deletion -> !topic.exists()
+                                            || (wasOnlyCompacted && wasMisconfigured)
                                             || (deletion.unread() && (hidesRetention || !deletion.isOrdinary()))),
                     Invariant.SILENT_PURGE,
                     () -> "The ledger has " + entry + " after " + topic.deletions);

@@ -118,7 +118,7 @@ class LateStartTest extends PartitionScenarios {
     void describeAndReceiptNeedNeitherTheSourceNorTheProcessThatStarted() {
         simulate(() -> {
             prepare("1014");
-            world.source.configs.put("t0", Map.of("cleanup.policy", "compact"));
+            world.source.configs.put("t0", Map.of("cleanup.policy", "compact,delete"));
             source.trim(3);
             world.startMirror();
             awaitCopy("t0", 0, 12, 30);

@@ -215,6 +215,17 @@ class UnreadDeletionTest extends PartitionScenarios {
     }
 
     @Test
+    void aCompactedTopicThatARevertedPolicyHasEmptiedIsSalvagedWithoutAGroup() {
+        simulate(() -> {
+            createTopic();
+            world.source.configs.put(topic, Map.of("cleanup.policy", "compact"));
+            fillAndMirror();
+            deleteBelow(10);
+            assertSalvagedBelow(10);
+        });
+    }
+
+    @Test
     void aMarkerIsNoUnreadRecord() {
         simulate(() -> {
             begin();
