@@ -9,6 +9,7 @@ import io.kagami.sim.disk.SimFileSystem;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.SourceLog.Batch;
 import java.nio.file.Files;
+import java.util.DoubleSummaryStatistics;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -34,6 +35,7 @@ class LongLinkTest {
     private final Map<String, String> settings =
             new TreeMap<>(Map.of(FETCHERS, "", "mirror.metadata.refresh.interval.ms", ""));
     private int scale = Integer.getInteger("link.scale", 20);
+    private int seeds = 1;
     private MirrorWorld world;
     private int connectionsMax;
 
@@ -47,7 +49,7 @@ class LongLinkTest {
 
     private void simulate(int roundTripMs, double total, double perConnection, Runnable scenario) {
         settings.put("mirror.fetch.in.flight.max.bytes", scaled(EngineOptions.DEFAULT.inFlightBytesMax()));
-        MirrorWorld.simulate(1, 1, settings, started -> {
+        MirrorWorld.simulate(seeds, 1, settings, started -> {
             world = started;
             connectionsMax = 0;
             world.configs.remove("fetch.max.bytes");
@@ -126,7 +128,7 @@ class LongLinkTest {
     }
 
     /** @param linkBytesMax per stored byte */
-    private void assertCatchUp(double rateMin, double linkBytesMax) {
+    private double assertCatchUp(double rateMin, double linkBytesMax) {
         start();
         double rate = catchUp();
         double overhead = (double) linkBytes() / backlogBytes();
@@ -135,6 +137,7 @@ class LongLinkTest {
                 backlogBytes() / 1_000_000, rate, overhead);
         assertThat(rate).as("MB/s").isGreaterThan(rateMin);
         assertThat(overhead).as("link bytes per stored byte").isLessThan(linkBytesMax);
+        return rate;
     }
 
     /** An idle fetcher holds a part of the budget, so the topics are stopped first. */
@@ -156,12 +159,16 @@ class LongLinkTest {
     })
     void aBacklogFillsTheLinkAndAnIdleMirrorKeepsOneConnection(
             int roundTripMs, int rate, int partitions, double spread) {
+        // The rate of one seed varies by a tenth.
+        seeds = 3;
+        DoubleSummaryStatistics rates = new DoubleSummaryStatistics();
         simulate(roundTripMs, rate, () -> {
             create("t0", partitions, Math.min(300, 10 * rate), spread);
-            assertCatchUp(0.85 * rate, 1.05);
+            rates.accept(assertCatchUp(0.75 * rate, 1.05));
             world.await("one connection", 15_000, () -> world.source.openFetchConnections() == 1);
             assertBudgetIsReturned();
         });
+        assertThat(rates.getAverage()).as("mean MB/s").isGreaterThan(0.85 * rate);
     }
 
     @Test
