@@ -6,6 +6,7 @@ import io.kagami.protocol.MirrorOperation;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -21,8 +22,12 @@ public record StoredOperation(MirrorOperation status, OperationRequest request, 
 
     private static final int WARNINGS_MAX = 20;
 
-    /** A large result loses messages, and a huge one topics. Failures are kept first, so that it still tells whether the operation has succeeded. */
-    public static StoredOperation ended(MirrorOperation status) {
+    /**
+     * A large result loses messages, and a huge one topics. Failures are kept first, so that it still tells whether the operation has succeeded.
+     *
+     * @param exists whether this cluster has a topic; a request can name any number of others, so those are omitted with their messages
+     */
+    public static StoredOperation ended(MirrorOperation status, Predicate<String> exists) {
         MirrorResponse result = status.result();
         List<TopicResult> topics = new ArrayList<>(result.topics());
         topics.sort(Comparator.comparing(topic -> topic.errorCode() == 0));
@@ -30,6 +35,10 @@ public record StoredOperation(MirrorOperation status, OperationRequest request, 
         long names = 0;
         long messages = 0;
         for (TopicResult topic : topics) {
+            boolean unknown = !exists.test(topic.topic());
+            if (unknown && messages >= MESSAGE_CHARACTERS_MAX) {
+                continue;
+            }
             if (names < NAME_CHARACTERS_MAX) {
                 kept.add(
                         messages < MESSAGE_CHARACTERS_MAX
@@ -37,6 +46,7 @@ public record StoredOperation(MirrorOperation status, OperationRequest request, 
                                 : new TopicResult(topic.topic(), topic.errorCode(), null, List.of(), topic.loss()));
             }
             names += topic.topic().length() + 16;
+            messages += unknown ? topic.topic().length() + 16 : 0;
             messages += topic.errorMessage() == null ? 0 : topic.errorMessage().length();
         }
         List<String> warnings =

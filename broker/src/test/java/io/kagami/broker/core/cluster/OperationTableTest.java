@@ -81,16 +81,18 @@ class OperationTableTest {
     }
 
     private static StoredOperation ended(String id, List<TopicResult> topics) {
-        return StoredOperation.ended(new MirrorOperation(
-                id,
-                Kind.DRAIN,
-                7,
-                State.FAILED,
-                1,
-                2,
-                0,
-                new MirrorResponse((short) 0, null, topics, List.of("w"), id),
-                null));
+        return StoredOperation.ended(
+                new MirrorOperation(
+                        id,
+                        Kind.DRAIN,
+                        7,
+                        State.FAILED,
+                        1,
+                        2,
+                        0,
+                        new MirrorResponse((short) 0, null, topics, List.of("w"), id),
+                        null),
+                topic -> true);
     }
 
     @Test

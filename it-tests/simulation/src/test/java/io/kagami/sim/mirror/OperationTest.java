@@ -25,6 +25,8 @@ import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
@@ -256,6 +258,24 @@ class OperationTest {
 
             assertThat(result.errorCode()).isEqualTo(Errors.REQUEST_TIMED_OUT.code());
             assertThat(result.topics()).contains(new TopicResult("t0", (short) 0, null));
+        });
+    }
+
+    @Test
+    void theResultsOfUnknownTopicsDoNotAccumulate() {
+        mirroring(1, world -> {
+            String names = IntStream.range(0, 25_000).mapToObj(i -> "x" + i).collect(Collectors.joining(","));
+            for (String id : List.of("first", "second")) {
+                assertThat(world.operator
+                                .send(PrivateApi.HAND_OVER_MIRROR_TOPICS, request(id, names), MirrorResponse.class)
+                                .topics())
+                        .hasSize(25_000);
+            }
+
+            assertThat(describe(world, "second").result().topics()).hasSize(25_000);
+            assertThat(describe(world, "first").result().topics())
+                    .hasSizeBetween(1, 4_000)
+                    .allMatch(topic -> topic.errorCode() != 0);
         });
     }
 }

@@ -4,8 +4,10 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.StoredOperation;
+import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
+import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -15,6 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
@@ -37,6 +40,11 @@ public final class Operations {
     /** How long a complete result stays in memory. The stored one may be abridged. */
     private static final long RESULT_MS = 60_000;
 
+    /** The estimated heap of those results, apart from the newest. */
+    private static final long RESULT_BYTES_MAX = 8 << 20;
+
+    private static final int ROW_BYTES = 200;
+
     /** @param reported completes with the final status when clients may see it, or fails if the request was not stored */
     private record Entry(Operation operation, CompletableFuture<MirrorOperation> reported) {
         MirrorOperation status() {
@@ -48,6 +56,8 @@ public final class Operations {
     private final int term;
     private final Function<Operation, Runnable> commands;
     private final Map<String, Entry> entries = new LinkedHashMap<>();
+    /** The sizes of the reported entries, oldest first. */
+    private final Map<String, Long> resultBytes = new LinkedHashMap<>();
 
     /** @param commands returns the command that runs an operation, or throws {@link Refused} for an invalid request */
     public Operations(MirrorContext mirror, int term, Function<Operation, Runnable> commands) {
@@ -83,8 +93,7 @@ public final class Operations {
         }
         Entry entry = running == null ? begin(request) : running;
         CompletableFuture<MirrorOperation> response = entry.reported().copy();
-        mirror.executor()
-                .after(POLL_MS, () -> response.complete(entry.operation().progress()));
+        unlessDone(response, () -> response.complete(entry.operation().progress()));
         return response;
     }
 
@@ -173,8 +182,15 @@ public final class Operations {
                             "The operation made no progress for " + MirrorOperation.IDLE_MS_MAX / 1000
                                     + " s, and may have changed some topics. Check them with the mirrors describe command, then repeat the operation."));
         } else if (!operation.hasEnded()) {
-            mirror.executor().after(POLL_MS, () -> watch(operation));
+            unlessDone(operation.outcome(), () -> watch(operation));
         }
+    }
+
+    /** Runs the task after {@link #POLL_MS}. The end of the stage drops it, so that no timer keeps a large result in memory. */
+    private void unlessDone(CompletionStage<?> stage, Runnable task) {
+        AtomicReference<Runnable> pending = new AtomicReference<>(task);
+        stage.whenComplete((result, failure) -> pending.set(() -> {}));
+        mirror.executor().after(POLL_MS, () -> pending.get().run());
     }
 
     private void onEnded(Entry entry, MirrorOperation status) {
@@ -184,18 +200,27 @@ public final class Operations {
         }
         log(status).addKeyValue("state", status.state()).log("An operation has ended");
         storeEnd(entry, status);
-        MirrorResponse result = status.result();
-        List<String> warnings = new ArrayList<>(result.warnings());
-        warnings.add(
-                "the end of operation " + status.id()
-                        + " is not stored in the metadata yet, so a new coordinator may resume it; the mirrors operations command shows its state");
-        mirror.executor().after(STORE_MS, () -> entry.reported()
-                .complete(status.withResult(result.with(result.topics(), warnings))));
+        String id = status.id();
+        mirror.executor()
+                .after(STORE_MS, () -> Optional.ofNullable(entries.get(id)).ifPresent(this::reportUnstored));
+    }
+
+    private void reportUnstored(Entry entry) {
+        entry.operation().outcome().thenAccept(status -> {
+            MirrorResponse result = status.result();
+            List<String> warnings = new ArrayList<>(result.warnings());
+            warnings.add(
+                    "the end of operation " + status.id()
+                            + " is not stored in the metadata yet, so a new coordinator may resume it; the mirrors operations command shows its state");
+            entry.reported().complete(status.withResult(result.with(result.topics(), warnings)));
+        });
     }
 
     /** Retries until the term ends. */
     private void storeEnd(Entry entry, MirrorOperation status) {
-        mirror.onLoop(store(StoredOperation.ended(status)), index -> report(entry, status), failure -> {
+        StoredOperation ended = StoredOperation.ended(
+                status, topic -> mirror.cluster().topic(topic).isPresent());
+        mirror.onLoop(store(ended), index -> report(entry, status), failure -> {
             if (!entry.reported().isDone()) {
                 log(status).addKeyValue("reason", Texts.reason(failure)).log("Cannot store the result yet");
             }
@@ -205,7 +230,29 @@ public final class Operations {
 
     private void report(Entry entry, MirrorOperation status) {
         entry.reported().complete(status);
-        mirror.executor().after(RESULT_MS, () -> entries.remove(status.id()));
+        while (resultBytes.values().stream().mapToLong(Long::longValue).sum() > RESULT_BYTES_MAX) {
+            forget(resultBytes.keySet().iterator().next());
+        }
+        // The timer must not refer to the result.
+        String id = status.id();
+        resultBytes.put(id, bytesOf(entry.operation().request().selection(), status.result()));
+        mirror.executor().after(RESULT_MS, () -> forget(id));
+    }
+
+    private void forget(String id) {
+        if (resultBytes.remove(id) != null) {
+            entries.remove(id);
+        }
+    }
+
+    private static long bytesOf(TopicRequest request, MirrorResponse result) {
+        return Stream.of(
+                        request.topics().stream(),
+                        request.exclude().stream(),
+                        result.topics().stream().map(TopicResult::topic))
+                .flatMap(names -> names)
+                .mapToLong(name -> ROW_BYTES + name.length())
+                .sum();
     }
 
     private LoggingEventBuilder log(MirrorOperation status) {
