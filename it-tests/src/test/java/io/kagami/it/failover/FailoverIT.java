@@ -106,7 +106,13 @@ class FailoverIT {
                     Map.of("max.message.bytes", "2000000", "retention.ms", "3600000"),
                     "segment.bytes");
             Eventually.succeeds(PATIENCE, () -> assertThat(overrides(kagami.bootstrap()))
-                    .isEqualTo(Map.of("max.message.bytes", "2000000", "retention.ms", "86400000")));
+                    .isEqualTo(Map.of(
+                            "max.message.bytes",
+                            "2000000",
+                            "retention.ms",
+                            "86400000",
+                            "mirror.log.start.held",
+                            "true")));
             assertThat(kagami.mirrors("--describe", "--mirror", "m", "--json")
                             .ok()
                             .out())
