@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Refuses ACLs, SCRAM users, quotas and configs that would exhaust the smallest heap of the cluster. It judges a record before it is proposed, so
+ * Refuses mirrors, ACLs, SCRAM users, quotas and configs that would exhaust the smallest heap of the cluster. It judges a record before it is proposed, so
  * whatever is stored still loads. Thread-safe.
  */
 final class SettingsRoom {
@@ -34,7 +34,7 @@ final class SettingsRoom {
             return proposal.get();
         }
         long limit = HeapPlan.settingsBytesMax(smallestHeapBytes());
-        if (SettingsSize.isSynced(record)) {
+        if (SettingsSize.servesExistingMirror(state.get(), record)) {
             // Clients that have filled their part must not stop a mirror's sync.
             limit *= 2;
         }
@@ -42,7 +42,8 @@ final class SettingsRoom {
             return CompletableFuture.failedFuture(
                     new Refused(
                             Errors.POLICY_VIOLATION.code(),
-                            "The cluster's ACLs, SCRAM users, quotas and configs would exceed the " + (limit >> 20)
+                            "The cluster's mirrors, ACLs, SCRAM users, quotas and configs would exceed the "
+                                    + (limit >> 20)
                                     + " MiB that its smallest heap allows. Raise -Xmx in KAGAMI_HEAP_OPTS on every node, or delete unused ones."));
         }
         try {

@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.ConfigRecord.BrokerConfigChanged;
 import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.ConfigRecord.SubscriptionChanged;
 import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorConfigChanged;
 import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.QuotaEntity;
@@ -40,6 +41,7 @@ class SettingsRoomTest {
     private static final Map<String, String> MEBIBYTE = Map.of("key", "x".repeat(1 << 19));
     private static final List<ClusterRecord> ADDITIONS = List.of(
             addAcl(AclOwners.MANUAL, "a"),
+            new MirrorCreated("second", VALUES),
             new CredentialsChanged("user", VALUES, "seed"),
             new QuotasChanged(new QuotaEntity(null, "client"), VALUES),
             new BrokerConfigChanged("1", VALUES),
@@ -163,5 +165,14 @@ class SettingsRoomTest {
 
         assertThat(admits(new AclsChanged(AclOwners.MANUAL, acls, List.of()))).isTrue();
         assertThat(ADDITIONS).allMatch(this::admits);
+    }
+
+    @Test
+    void aMirrorCanBeReconfiguredUpToTwiceTheLimit() {
+        fill(62);
+        assertThat(admits(new MirrorConfigChanged("m", VALUES))).isTrue();
+        assertThat(admits(new MirrorConfigChanged("m", MEBIBYTE))).isFalse();
+        fill(70);
+        assertThat(admits(new MirrorConfigChanged("m", DELETION))).isTrue();
     }
 }

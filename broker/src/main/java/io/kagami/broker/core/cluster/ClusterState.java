@@ -147,9 +147,12 @@ public final class ClusterState implements ClusterImage {
         return Optional.ofNullable(namesByLikeness.get(likeness(name)));
     }
 
-    /** The estimated heap of all ACLs, SCRAM users, quotas and configs. It visits only what has changed since an earlier state was asked. */
+    /** The estimated heap of all settings. It visits the mirrors, and otherwise only what has changed since an earlier state was asked. */
     public long settingsBytes() {
         return security.heapBytes()
+                + mirrors.values().stream()
+                        .mapToLong(mirror -> SettingsSize.ofMirror(mirror.configs()))
+                        .sum()
                 + topics.weight((name, topic) -> SettingsSize.of("", topic.configs()))
                 + brokerConfigs.weight(SettingsSize::of)
                 + groupConfigs.weight(SettingsSize::of)

@@ -4,10 +4,14 @@ import io.kagami.broker.core.cluster.ConfigRecord.BrokerConfigChanged;
 import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.ConfigRecord.SubscriptionChanged;
 import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorConfigChanged;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorCreated;
+import io.kagami.broker.core.cluster.MirrorRecord.MirrorsApplied;
 import io.kagami.broker.core.cluster.SecurityChange.AclsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.CredentialsChanged;
 import io.kagami.broker.core.cluster.SecurityChange.QuotasChanged;
 import io.kagami.broker.core.cluster.TopicRecord.TopicCreated;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.HashMap;
@@ -15,8 +19,11 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 
-/** Estimates the heap of settings: ACLs, SCRAM users, quotas and configs. */
+/** Estimates the heap of settings: mirrors, ACLs, SCRAM users, quotas and configs. */
 public final class SettingsSize {
+    /** An allowance for the runtime and the meters that every node keeps for a mirror. */
+    private static final int MIRROR_BYTES = 128 << 10;
+
     private static final int ACL_BYTES = 480;
     private static final int RESOURCE_BYTES = 160;
     private static final int ENTRY_BYTES = 80;
@@ -54,13 +61,27 @@ public final class SettingsSize {
                     .orElse(0L);
         } else if (record instanceof TopicCreated topic && !OwnTopics.contains(topic.name())) {
             return topicGrowth(topic.mirror(), Map.of(), topic.configs());
+        } else if (record instanceof MirrorCreated mirror) {
+            return mirrorGrowth(state, mirror.name(), mirror.configs());
+        } else if (record instanceof MirrorConfigChanged change
+                && state.mirrors().containsKey(change.mirror())) {
+            Map<String, String> stored = state.mirrors().get(change.mirror()).configs();
+            return mirrorGrowth(state, change.mirror(), ClusterState.Change.changed(stored, change.changes()));
+        } else if (record instanceof MirrorsApplied applied) {
+            return applied.mirrors().stream()
+                    .mapToLong(mirror -> mirrorGrowth(state, mirror.name(), mirror.configs()))
+                    .sum();
         }
         return 0;
     }
 
-    /** Whether the record stores ACLs or group configs of a mirror's source. */
-    public static boolean isSynced(ClusterRecord record) {
-        return (record instanceof AclsChanged acls && !acls.owner().equals(AclOwners.MANUAL))
+    /** Whether the record stores ACLs or group configs of a mirror's source, or reconfigures a mirror. */
+    public static boolean servesExistingMirror(ClusterState state, ClusterRecord record) {
+        return record instanceof MirrorConfigChanged
+                || (record instanceof MirrorsApplied applied
+                        && applied.mirrors().stream()
+                                .allMatch(mirror -> state.mirrors().containsKey(mirror.name())))
+                || (record instanceof AclsChanged acls && !acls.owner().equals(AclOwners.MANUAL))
                 || (record instanceof GroupConfigChanged group
                         && group.changes().get(StoredGroupConfigs.MIRROR) != null);
     }
@@ -93,6 +114,22 @@ public final class SettingsSize {
     private static long growth(String name, Map<String, String> storedOrNull, Map<String, String> changes) {
         Map<String, String> stored = Objects.requireNonNullElse(storedOrNull, Map.of());
         return of(name, ClusterState.Change.changed(stored, changes)) - of(name, stored);
+    }
+
+    private static long mirrorGrowth(ClusterState state, String name, Map<String, String> configs) {
+        MirrorSpec stored = state.mirrors().get(name);
+        return ofMirror(configs) - (stored == null ? 0 : ofMirror(stored.configs()));
+    }
+
+    /** It is not cached, so it does not scan the values. */
+    static long ofMirror(Map<String, String> configs) {
+        return MIRROR_BYTES
+                + configs.entrySet().stream()
+                        .mapToLong(entry -> ENTRY_BYTES
+                                + 6L * entry.getKey().length()
+                                + Math.max(
+                                        VALUE_BYTES_MIN, 6L * entry.getValue().length()))
+                        .sum();
     }
 
     static long ofAcl(Acl acl) {
