@@ -73,7 +73,7 @@ class RetentionAndCompactionIT {
             everyRound(source.bootstrap(), mirrored, nowMs, true);
             everyRound(source.bootstrap(), produced, nowMs, false);
             everyRound(kagami.bootstrap(), produced, nowMs, false);
-            kagami.createMirror("m", source.bootstrap());
+            kagami.createMirror("m", source.bootstrap(), "config.sync.destructive=apply");
             kagami.startTopics("m", mirrored);
             Eventually.mirrored(PATIENCE, source.bootstrap(), kagami.bootstrap(), List.of(mirrored));
             int before = Reading.all(source.bootstrap(), mirrored, "read_uncommitted")
