@@ -129,7 +129,7 @@ public enum MirrorKey {
             "salvage",
             "true",
             ConfigDef.Type.BOOLEAN,
-            "Whether to save truncated records to files in the salvage directory."),
+            "Whether to save truncated records, and those that the source deletes unread, to files in the salvage directory."),
     FAILOVER_CONSISTENT(
             "failover.consistent",
             "false",

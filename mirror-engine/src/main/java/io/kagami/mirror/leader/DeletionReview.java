@@ -29,8 +29,8 @@ import java.util.function.Consumer;
 
 /**
  * Tells a mistaken deletion on the source from retention and from an ordinary purge. A mistake has removed a record that the source's retention
- * would keep and that a group has not read. The whole deleted range is then salvaged and added to the ledger. If that is impossible, the topic's
- * log start is held. Used on the mirror's loop only.
+ * would keep, from a compacted topic or before every group is known to have read it. The whole deleted range is then salvaged and added to the
+ * ledger. If that is impossible, the topic's log start is held. Used on the mirror's loop only.
  */
 public final class DeletionReview implements DeletionCheck {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
@@ -139,7 +139,12 @@ public final class DeletionReview implements DeletionCheck {
                 if (!listed || (!certain && waitedMs < waitMs)) {
                     return flow.delay(listed ? REREAD_MS : 0).thenCompose(later -> readGroups(true));
                 }
-                return passed.isEmpty() ? ORDINARY : confirm(passed);
+                return (passed.isEmpty() ? ORDINARY : confirm(passed))
+                        .thenCompose(found -> found.isPresent() || groups.complete()
+                                ? CompletableFuture.completedFuture(found)
+                                : confirm(
+                                        startOffset,
+                                        "the source deleted these offsets, and not all of its groups could be read"));
             });
         }
 
@@ -159,14 +164,18 @@ public final class DeletionReview implements DeletionCheck {
             return passed;
         }
 
-        /** A mirror that applies destructive configs has not read them since the deletion. */
         private CompletableFuture<Optional<Mistake>> confirm(Map<String, Long> passed) {
             long firstUnread = Math.max(startOffset, Collections.min(passed.values()));
+            String cause = "group " + Texts.named(passed.keySet(), Printable::of) + " had not read offsets "
+                    + firstUnread + " to " + (endOffset - 1) + " when the source deleted them";
+            return confirm(firstUnread, cause);
+        }
+
+        /** A mirror that applies destructive configs has not read them since the deletion. */
+        private CompletableFuture<Optional<Mistake>> confirm(long firstUnread, String cause) {
             CompletableFuture<?> read = mirror.config().syncs().destructiveConfigs()
                     ? Stages.<SourceConfigs.Found>of(found -> configs.read(List.of(id.topic()), found::complete))
                     : DONE;
-            String cause = "group " + Texts.named(passed.keySet(), Printable::of) + " had not read offsets "
-                    + firstUnread + " to " + (endOffset - 1) + " when the source deleted them";
             Mistake mistake = new Mistake(id, new Removal.Extent(startOffset, endOffset), cause);
             return read.thenCompose(fresh -> losesRecordFrom(firstUnread))
                     .thenApply(loses -> loses ? Optional.of(mistake) : Optional.empty());

@@ -268,6 +268,19 @@ class UnreadDeletionTest extends PartitionScenarios {
     }
 
     @Test
+    void aGroupThatCannotBeReadCountsAsPassed() {
+        simulate(() -> {
+            begin();
+            commit(GROUP, 6);
+            world.source.groups.loading.add(GROUP);
+            source.trim(10);
+            world.run(120_000);
+            awaitStart(10);
+            assertSalvagedBelow(10);
+        });
+    }
+
+    @Test
     void aCrashAtAnyTimeLeavesTheFileAndOneEntry() {
         simulate(6, 1, () -> {
             commit(GROUP, 6);

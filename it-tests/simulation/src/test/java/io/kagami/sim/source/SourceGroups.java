@@ -47,6 +47,8 @@ public final class SourceGroups {
     public final Map<Integer, String> listedStill = new TreeMap<>();
     /** Groups that the mirror may not describe. */
     public final Set<String> denied = new HashSet<>();
+    /** Groups whose coordinator does not finish loading. */
+    public final Set<String> loading = new HashSet<>();
     /** A partition for which the group has committed in an open transaction. */
     public final Map<String, At> pending = new TreeMap<>();
 
@@ -289,6 +291,9 @@ public final class SourceGroups {
     Errors refusal(int node, String group) {
         if (denied.contains(group)) {
             return Errors.GROUP_AUTHORIZATION_FAILED;
+        }
+        if (loading.contains(group)) {
+            return Errors.COORDINATOR_LOAD_IN_PROGRESS;
         }
         return coordinator(group) == node ? Errors.NONE : Errors.NOT_COORDINATOR;
     }

@@ -55,7 +55,7 @@ public record LedgerEntry(
         REPAIRED,
         /** Stored batches were damaged, and no intact copy was found. The mark counts the earlier losses of the same offsets. */
         DAMAGED,
-        /** The source deleted records that a group had not read. The mark is the end offset, or its complement if the salvage failed. */
+        /** The source deleted records of a compacted topic, or that a group may not have read. The mark is the end offset, or its complement if the salvage failed. */
         UNREAD_DELETED,
         /** Records that only the source of a stopped topic has. The mark identifies the stop and the first batch. */
         TAIL_SALVAGED,
