@@ -48,12 +48,8 @@ final class RemovalHolds {
             case SOURCE_MISTAKE -> isStartHeld(partition) ? partition.view().startOffset() : NONE;
             case LAST_COPY ->
                 heldFromClients(partition).any() ? partition.view().startOffset() : NONE;
-            case LAST_COPY_KEYS ->
+            case LAST_COPY_CLEANUP ->
                 heldAfterStop(partition).any() ? partition.view().startOffset() : NONE;
-            case LAST_COPY_SIZE ->
-                heldAfterStop(partition).any() && exceedsRetentionBytes(partition)
-                        ? partition.view().startOffset()
-                        : NONE;
             case PUSH -> pushedEnd(partition);
             case FOLLOWERS -> partition.role().removalBound();
         };
@@ -64,11 +60,6 @@ final class RemovalHolds {
         return RetentionRules.isRepartitionTopic(partition.topic()) || partition.needsSpace()
                 ? HeldRecords.NONE
                 : heldAfterStop(partition);
-    }
-
-    private static boolean exceedsRetentionBytes(LocalPartition partition) {
-        long limit = partition.log().options().retention().bytes();
-        return limit >= 0 && partition.view().sizeInBytes() > limit;
     }
 
     private HeldRecords heldAfterStop(Partition partition) {
@@ -93,7 +84,7 @@ final class RemovalHolds {
 
     private boolean isStartHeld(Partition partition) {
         return mirroredTopic(partition)
-                .filter(topic -> Boolean.parseBoolean(topic.configs().get(RetentionRules.START_HELD)))
+                .filter(topic -> HeldRecords.marked(topic.configs()).deleted())
                 .isPresent();
     }
 

@@ -18,10 +18,8 @@ public enum Hold {
     SOURCE_MISTAKE,
     /** A stopped topic has records that its source may have removed by mistake, and a client may only be part of a drill. */
     LAST_COPY,
-    /** A restore may truncate the writes to such a topic, so they must not replace its held records. */
-    LAST_COPY_KEYS,
-    /** Nor must those writes push its held records beyond {@code retention.bytes}. */
-    LAST_COPY_SIZE,
+    /** Neither new writes nor a changed broker default may make retention or compaction remove the held records of such a topic. */
+    LAST_COPY_CLEANUP,
     /** The target of a push has not confirmed these records, and could miss a tombstone. */
     PUSH,
     /** A follower has not fetched these tombstones and transaction markers. */

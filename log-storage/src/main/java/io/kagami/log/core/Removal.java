@@ -27,7 +27,12 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
 
     public enum Reason {
         RETENTION(
-                Scope.PARTITION, Hold.UNCOMMITTED, Hold.ALIGNMENT, Hold.CONFIGS, Hold.CUT_RECORDS, Hold.LAST_COPY_SIZE),
+                Scope.PARTITION,
+                Hold.UNCOMMITTED,
+                Hold.ALIGNMENT,
+                Hold.CONFIGS,
+                Hold.CUT_RECORDS,
+                Hold.LAST_COPY_CLEANUP),
         COMPACTION(
                 Scope.PARTITION,
                 Hold.UNCOMMITTED,
@@ -35,7 +40,7 @@ public record Removal(Reason reason, Shape shape, long offset, long announcedEnd
                 Hold.CONFIGS,
                 Hold.BEYOND_CUT,
                 Hold.PUSH,
-                Hold.LAST_COPY_KEYS),
+                Hold.LAST_COPY_CLEANUP),
         /** The part of a compaction that removes old tombstones and transaction markers. */
         TOMBSTONE_EXPIRY(Scope.PARTITION, Hold.FOLLOWERS),
         /** A repair takes the source's compacted batches. It does not wait for the consistent cut, but discards it. */

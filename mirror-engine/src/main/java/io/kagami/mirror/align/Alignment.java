@@ -72,17 +72,9 @@ public final class Alignment {
     }
 
     /** One alignment. Responses are discarded once it is no longer current. */
-    private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current) {
+    private record Run(PartitionAlignment part, Trigger why, BooleanSupplier current) implements Cancellable {
         boolean mirroring() {
             return why != Trigger.STATE;
-        }
-
-        <T> Consumer<T> ifCurrent(Consumer<T> next) {
-            return value -> {
-                if (current.getAsBoolean()) {
-                    next.accept(value);
-                }
-            };
         }
     }
 
@@ -100,7 +92,7 @@ public final class Alignment {
         this.truncator = new LogTruncator(mirror);
 
         this.guard = new TruncationGuard(source);
-        this.recopyCheck = new RecopyCheck(mirror, source, retention);
+        this.recopyCheck = new RecopyCheck(mirror, source, retention, deletions);
         this.planner = new TruncationPlanner(mirror, source, truncator, guard);
         this.gaps = new RetentionGaps(mirror, source, planner, truncator, guard, retention, deletions, events);
     }

@@ -174,10 +174,7 @@ final class ExistingLogCheck {
                     identity = identity.and(found);
                     finishedOne();
                 },
-                problem -> {
-                    problems.add("partition " + id.partition() + ": " + problem);
-                    finishedOne();
-                });
+                problem -> fail(id, problem));
     }
 
     /** A topic that was never mirrored here has no failover to undo. */
@@ -188,6 +185,7 @@ final class ExistingLogCheck {
         }
         if (restores() && mirror.cluster().hasFormat9()) {
             checkReplacedValues(log);
+            checkLostRecords(log);
         }
         open++;
         recopyCheck.run(
@@ -224,6 +222,17 @@ final class ExistingLogCheck {
                                 log.at().startOffset(),
                                 deletedEnd));
                     }
+                    finishedOne();
+                },
+                problem -> fail(log.id(), problem));
+    }
+
+    private void checkLostRecords(RecopyCheck.Log log) {
+        open++;
+        recopyCheck.findLost(
+                log,
+                lost -> {
+                    lost.ifPresent(recopies::add);
                     finishedOne();
                 },
                 problem -> fail(log.id(), problem));

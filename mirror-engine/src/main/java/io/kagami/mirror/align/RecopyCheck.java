@@ -9,6 +9,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.config.DestinationConfigs;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.LossLedger.Wait;
@@ -16,6 +17,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.DeletionCheck;
 import io.kagami.mirror.status.RetentionCheck;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.RecopyReason;
@@ -36,14 +38,16 @@ final class RecopyCheck {
     private final LeaderContext mirror;
     private final SourceCluster source;
     private final RetentionCheck retention;
+    private final DeletionCheck deletions;
 
     /** @param common where the log still agrees with the source's */
     record Log(MirrorPartition id, Uuid sourceTopicId, Position at, Found.Point common, LastPosition stop) {}
 
-    RecopyCheck(LeaderContext mirror, SourceCluster source, RetentionCheck retention) {
+    RecopyCheck(LeaderContext mirror, SourceCluster source, RetentionCheck retention, DeletionCheck deletions) {
         this.mirror = mirror;
         this.source = source;
         this.retention = retention;
+        this.deletions = deletions;
     }
 
     /** The first offset that a complete copy has. */
@@ -119,6 +123,45 @@ final class RecopyCheck {
     /** Finds whether the log outlasts a retention gap at the start of mirroring. */
     void keepsDeleted(String topic, Consumer<Boolean> then, Consumer<String> failed) {
         retention.afterRestore(topic, restored -> then.accept(restored.kept().deleted()), failed);
+    }
+
+    /** Finds the mirrored offsets that both clusters have deleted since the failover, unless retention or an ordinary purge explains that. */
+    void findLost(Log log, Consumer<Optional<TruncationPreview.Recopy>> then, Consumer<String> failed) {
+        Long from = log.stop().startOffset();
+        long end = Math.min(
+                log.stop().endOffset(),
+                Math.min(log.at().startOffset(), log.common().sourceStart()));
+        if (from == null
+                || from >= end
+                || RetentionRules.isRepartitionTopic(log.id().topic())) {
+            then.accept(Optional.empty());
+            return;
+        }
+        Optional<TruncationPreview.Recopy> lost =
+                Optional.of(new TruncationPreview.Recopy(log.id().partition(), RecopyReason.LOST, from, end));
+        retention.afterRestore(
+                log.id().topic(),
+                restored -> {
+                    if (wouldHaveKept(restored)) {
+                        then.accept(lost);
+                    } else {
+                        mirror.onLoop(
+                                deletions.passesGroup(new DeletionCheck.Deletion(log.id(), from, end, -1)),
+                                passes -> then.accept(passes ? lost : Optional.empty()),
+                                failure ->
+                                        failed.accept("the source's groups cannot be read: " + Texts.reason(failure)));
+                    }
+                },
+                failed);
+    }
+
+    /** A retention limit of the destination's own routinely expires records that the source no longer has. */
+    private static boolean wouldHaveKept(RetentionCheck.Restored restored) {
+        DestinationConfigs configs = restored.configs();
+        boolean limited = Long.parseLong(configs.value("retention.ms")) >= 0
+                || Long.parseLong(configs.value("retention.bytes")) >= 0;
+        return !configs.value("cleanup.policy").contains("delete")
+                || (restored.kept().deleted() && !(limited && RetentionRules.hasOwnRetention(configs)));
     }
 
     private void checkLedger(Log log, Consumer<Optional<RecopyReason>> then, Consumer<String> failed) {

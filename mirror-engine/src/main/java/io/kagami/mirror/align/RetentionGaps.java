@@ -65,21 +65,14 @@ final class RetentionGaps {
             long firstMissing,
             long sourceStart,
             Runnable then,
-            Consumer<String> retry) {
+            Consumer<String> retry)
+            implements Cancellable {
         MirrorPartition id() {
             return part.id();
         }
 
         Gap from(long offset) {
             return new Gap(part, current, at, offset, sourceStart, then, retry);
-        }
-
-        <T> Consumer<T> ifCurrent(Consumer<T> next) {
-            return value -> {
-                if (current.getAsBoolean()) {
-                    next.accept(value);
-                }
-            };
         }
     }
 
@@ -170,7 +163,7 @@ final class RetentionGaps {
                 switch (verdict) {
                     case DELETE -> pass(gap);
                     case UNKNOWN -> loseRecords(gap);
-                    case HELD -> halt(gap, kept(gap, "a retention change is held"));
+                    case HELD -> halt(gap, kept(gap, "the source's deletion of them is held"));
                     case OWN_RETENTION -> halt(gap, kept(gap, "the destination topic has its own retention"));
                 }
             }));

@@ -9,10 +9,19 @@ package io.kagami.mirror.core;
  * @param epoch leader epoch of the last mirrored batch, -1 when there was none or it is gone since
  * @param endOffset end of the mirrored records, exclusive
  * @param stoppedAtMs wall clock
+ * @param startOffset the log start offset at the stop, or null if it is unknown; it is stored from format version 9
  */
-public record LastPosition(long stopId, String mirror, int epoch, long endOffset, long stoppedAtMs) {
+public record LastPosition(long stopId, String mirror, int epoch, long endOffset, long stoppedAtMs, Long startOffset) {
+    public LastPosition(long stopId, String mirror, int epoch, long endOffset, long stoppedAtMs) {
+        this(stopId, mirror, epoch, endOffset, stoppedAtMs, null);
+    }
+
+    public LastPosition withStartOffset(long offset) {
+        return new LastPosition(stopId, mirror, epoch, endOffset, stoppedAtMs, offset);
+    }
+
     /** The records from the offset on are gone, so it cannot be above; of what epoch the last one is then, is not known. */
     public LastPosition lowered(long offset) {
-        return offset >= endOffset ? this : new LastPosition(stopId, mirror, -1, offset, stoppedAtMs);
+        return offset >= endOffset ? this : new LastPosition(stopId, mirror, -1, offset, stoppedAtMs, startOffset);
     }
 }

@@ -81,6 +81,13 @@ public final class DeletionReview implements DeletionCheck {
         return Flow.attempt(() -> new Review(deletion, false).findMistake());
     }
 
+    @Override
+    public CompletionStage<Boolean> passesGroup(Deletion deletion) {
+        return offsets.of(deletion.id().at(), deletion.startOffset(), true)
+                .thenApply(groups -> groups.offsets().values().stream()
+                        .anyMatch(offset -> offset >= deletion.startOffset() && offset < deletion.endOffset()));
+    }
+
     private final class Review {
         private final MirrorPartition id;
         private final long startOffset;

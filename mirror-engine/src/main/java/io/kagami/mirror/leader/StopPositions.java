@@ -37,7 +37,10 @@ final class StopPositions {
         boolean resumed = ofStop(sourceId(), id, position.stopId()).isPresent();
         return mirror.journal()
                 .putLastPosition(
-                        resumed || fromSource ? sourceId() : NO_SOURCE, id.topicId(), id.partition(), position);
+                        resumed || fromSource ? sourceId() : NO_SOURCE,
+                        id.topicId(),
+                        id.partition(),
+                        mirror.cluster().hasFormat9() ? position.withStartOffset(log.startOffset()) : position);
     }
 
     /** Reports the previous stop's position if this stop has stored none, unless its own may have been lost. */

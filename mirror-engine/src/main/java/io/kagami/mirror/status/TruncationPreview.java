@@ -84,12 +84,18 @@ public record TruncationPreview(
         HELD("the log may differ from the source's; a recopy would have removed held records"),
         /** As {@link #HELD}. */
         REPLACED("writes since the failover may have replaced values that the source has deleted"),
+        /** As {@link #HELD}. */
+        LOST("mirrored records were deleted on the destination since the failover, and the source no longer has them"),
         UNKNOWN("its leader found a difference");
 
         private final String text;
 
         RecopyReason(String text) {
             this.text = text;
+        }
+
+        public boolean outlastsRestore() {
+            return this == HELD || this == REPLACED || this == LOST;
         }
 
         public String text() {

@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
@@ -45,7 +46,6 @@ import org.slf4j.LoggerFactory;
 final class Changelogs {
     private static final Logger LOG = LoggerFactory.getLogger(Changelogs.class);
     private static final long RELIST_MS = 60_000;
-    private static final String REPARTITION_SUFFIX = "-repartition";
     private static final String READ_ONLY = "is read-only; forward it, or stop it together with the group's input";
     private static final String STOPPED_EARLY =
             "is stopped and lacks records of the source; mirror it again, or add the group to groups.exclude";
@@ -246,7 +246,7 @@ final class Changelogs {
             Map<String, String> all = new TreeMap<>(reasons);
             start.waiting().forEach((group, arrival) -> Optional.ofNullable(ofChangelogs.get(group))
                     .or(() -> arrival.topics().stream()
-                            .filter(topic -> topic.startsWith(group + "-") && topic.endsWith(REPARTITION_SUFFIX))
+                            .filter(topic -> topic.startsWith(group + "-") && RetentionRules.isRepartitionTopic(topic))
                             .filter(readOnly)
                             .min(Comparator.naturalOrder())
                             .map(topic -> "its repartition topic " + topic + " " + READ_ONLY))

@@ -250,7 +250,7 @@ public enum StatusCode {
                     "held until it is undone (docs/mirror/undo.md), or `kagami mirrors recover {mirror} --topics {topic} --accept-config` deletes the held records: {change}")),
     CONFIG_NOT_APPLIED(config("held and not applied: {change}")),
     HELD_AFTER_STOP(config(
-            "this cluster may have the only copy of records that the source has {removed}, so it suspends compaction and retention.bytes,"
+            "this cluster may have the only copy of records that the source has {removed}, so it suspends compaction and retention,"
                     + " and refuses DeleteRecords and configs that remove more;"
                     + " see docs/mirror/undo.md, or end that protection with the topic config {config}")),
     ACCEPT_REMOVES("accepting the held changes removes {records} of the present records, and may not salvage them"),
@@ -539,6 +539,8 @@ public enum StatusCode {
             "held changes stay held; records that the source has {removed} are kept if the destination still has them"),
     RESTORE_MISSES_VALUES(
             "in partition {partitions}, keys that were written since the failover may be left without a value, because compaction has replaced the earlier one and the source has deleted it"),
+    RESTORE_MISSES_RECORDS(
+            "in partition {partitions}, records that were deleted on the destination since the failover cannot be copied again, because the source has deleted them too"),
     RESTORE_SKIPS_RECOPY(
             "partition {partitions} may differ from the source, but is not copied again, because that would remove held records"),
     RESTORE_RESETS_OFFSETS("these groups get the source's offsets: {groups}"),

@@ -37,6 +37,9 @@ public final class StoreRecords {
     /** Has the error's code in place of its text, and appends the recovery index and the error's values. */
     private static final short CODED_STATE_VERSION = 2;
 
+    /** Appends the log start offset to a last position. */
+    private static final short POSITION_START_VERSION = 1;
+
     /** Appends the peak rate to a lag sample. */
     private static final short LAG_RATE_VERSION = 1;
 
@@ -111,14 +114,15 @@ public final class StoreRecords {
     }
 
     public static byte[] value(LastPosition position) {
-        return new ByteWriter()
-                .int16(VERSION)
+        boolean hasStart = position.startOffset() != null;
+        ByteWriter out = new ByteWriter()
+                .int16(hasStart ? POSITION_START_VERSION : VERSION)
                 .int64(position.stopId())
                 .string(position.mirror())
                 .int32(position.epoch())
                 .int64(position.endOffset())
-                .int64(position.stoppedAtMs())
-                .toBytes();
+                .int64(position.stoppedAtMs());
+        return (hasStart ? out.int64(position.startOffset()) : out).toBytes();
     }
 
     static byte[] value(LagSample sample) {
@@ -238,8 +242,9 @@ public final class StoreRecords {
     /** @throws IllegalStateException as {@link #key(byte[])} */
     public static LastPosition position(byte[] bytes) {
         return read("last position", bytes, in -> {
-            requireVersion(in);
-            return new LastPosition(in.int64(), in.string(), in.int32(), in.int64(), in.int64());
+            short version = readVersion(in, POSITION_START_VERSION);
+            LastPosition position = new LastPosition(in.int64(), in.string(), in.int32(), in.int64(), in.int64());
+            return version >= POSITION_START_VERSION ? position.withStartOffset(in.int64()) : position;
         });
     }
 

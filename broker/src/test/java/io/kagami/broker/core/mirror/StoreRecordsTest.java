@@ -63,6 +63,9 @@ class StoreRecordsTest {
         }
         LastPosition position = new LastPosition(number, "m", partition, low, high);
         assertThat(StoreRecords.position(StoreRecords.value(position))).isEqualTo(position);
+        assertThat(StoreRecords.value(position)).startsWith(0, 0);
+        LastPosition withStart = position.withStartOffset(number);
+        assertThat(StoreRecords.position(StoreRecords.value(withStart))).isEqualTo(withStart);
         Cuts cuts = Cuts.NONE.with(low, number).with(high, low);
         assertThat(StoreRecords.cuts(StoreRecords.value(cuts))).isEqualTo(cuts);
     }

@@ -378,6 +378,66 @@ class HeldRecordsTest extends PartitionScenarios {
         });
     }
 
+    private void assertRestoreMisses(boolean misses, long firstOffset, long lastOffset) {
+        assertThat(List.of(world.operator.restore("t0", Permit.DRY_RUN), world.operator.restore("t0")))
+                .map(response ->
+                        causes(response).stream().anyMatch(notice -> notice.is(StatusCode.RESTORE_MISSES_RECORDS)))
+                .containsOnly(misses);
+        settle();
+        assertThat(world.ledger())
+                .filteredOn(entry -> entry.kind() == LedgerEntry.Kind.COPY_SUSPECT)
+                .map(entry -> List.of(entry.firstOffset(), entry.lastOffset()))
+                .isEqualTo(misses ? List.of(List.of(firstOffset, lastOffset)) : List.of());
+    }
+
+    /** The first six offsets were purged before the failover, so they are no loss. */
+    @ParameterizedTest
+    @CsvSource({"3, 12, 30, 11", "1, 21, 12, 11", "1, 32, 30, 29", "1, 6, 30, -1", "1, 12, 6, -1"})
+    void aRestoreReportsRecordsThatADrillDeletedBeforeTheSourceLostThem(
+            int nodes, long drillStart, long sourceStart, long lastLost) {
+        simulate(nodes, Map.of(), () -> {
+            source.trim(6);
+            settle();
+            drill();
+            deleteBefore(T0, drillStart);
+            world.crash(false);
+            change(SHORT);
+            source.trim(sourceStart);
+            assertRestoreMisses(lastLost >= 0, 6, lastLost);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"11, true", "12, false"})
+    void aDeletionOnBothClustersIsALossOnlyIfItPassesAGroup(long committed, boolean lost) {
+        simulate(1, Map.of(), () -> {
+            world.source.groups.commit("g", "t0", 0, committed, -1);
+            settle();
+            drill();
+            deleteBefore(T0, 12);
+            source.trim(12);
+            assertRestoreMisses(lost, 0, 11);
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"log.retention.ms, 1000", "log.retention.bytes, 1", "log.cleanup.policy, compact"})
+    void aChangedBrokerDefaultRemovesNoHeldRecord(String key, String value) {
+        simulate(1, Map.of(), () -> {
+            world.source.defaults.putAll(
+                    Map.of("cleanup.policy", "delete", "retention.ms", "604800000", "retention.bytes", "-1"));
+            deleteByMistake(30);
+            drill();
+            world.applications.alterConfig(ConfigResource.Type.BROKER, "", key, value);
+            settle();
+            world.crash(false);
+            settle();
+            assertThat(readable()).isEqualTo(30);
+            restore();
+            assertHeld();
+        });
+    }
+
     @Test
     void aFullDiskIsFreedDespiteTheHold() {
         simulate(1, Map.of(), () -> {

@@ -193,6 +193,8 @@ public final class ExistingTopicCheck {
                 notices.add(StatusCode.RESTORE_SKIPS_RECOPY.of(partitions));
             } else if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.REPLACED) {
                 notices.add(StatusCode.RESTORE_MISSES_VALUES.of(partitions));
+            } else if (!partitions.isEmpty() && reason == TruncationPreview.RecopyReason.LOST) {
+                notices.add(StatusCode.RESTORE_MISSES_RECORDS.of(partitions));
             } else if (!partitions.isEmpty()) {
                 notices.add(
                         restores
@@ -227,9 +229,7 @@ public final class ExistingTopicCheck {
     private CompletionStage<Void> recordGaps(TruncationPreview preview) {
         List<MirrorPartition> ids = mirror.partitionsOf(destination);
         return CompletableFuture.allOf(preview.recopies().stream()
-                .filter(gap -> !permits.contains(Permit.RESTORE)
-                        || gap.reason() == TruncationPreview.RecopyReason.HELD
-                        || gap.reason() == TruncationPreview.RecopyReason.REPLACED)
+                .filter(gap -> !permits.contains(Permit.RESTORE) || gap.reason().outlastsRestore())
                 .map(gap -> ids.get(gap.partition())
                         .ledgerEntry(
                                 mirror.executor().nowMs(),
@@ -238,7 +238,9 @@ public final class ExistingTopicCheck {
                                 gap.end() - 1,
                                 destination.desiredIndex(),
                                 -1,
-                                "the topic was started without a recopy, although "
+                                (gap.reason().outlastsRestore()
+                                                ? ""
+                                                : "the topic was started without a recopy, although ")
                                         + gap.reason().text(),
                                 null))
                 .map(entry -> mirror.ledger().addFinding(entry).toCompletableFuture())
