@@ -13,6 +13,7 @@ import io.kagami.log.repair.IntactBatches;
 import io.kagami.log.repair.LostOutcomes;
 import io.kagami.log.repair.Patch;
 import io.kagami.log.repair.Refill;
+import io.kagami.log.repair.ReplacementProof;
 import io.kagami.log.repair.SegmentCopy;
 import io.kagami.log.repair.SegmentReader;
 import io.kagami.log.repair.Staging;
@@ -45,7 +46,8 @@ import org.slf4j.LoggerFactory;
  * everything that either removal affects.
  *
  * <p>A copy also drops the intact records that the donor's compaction has removed, so it needs a donor whose compaction this log
- * {@linkplain Donor#mayAdoptCompaction may adopt}. Any other donor only patches the damaged batches, and what it lacks of them is reported as lost.
+ * {@linkplain Donor#mayAdoptCompaction may adopt}, and a source also needs a {@link ReplacementProof}.
+ * Any other donor only patches the damaged batches, and what it lacks of them is reported as lost.
  */
 final class LogRepair {
     private static final Logger LOG = LoggerFactory.getLogger(LogRepair.class);
@@ -314,11 +316,14 @@ final class LogRepair {
         SegmentedView view = now.view();
         int from = alone ? now.index() : 0;
         int to = Math.max(now.index(), view.segments().floor(ownRemovedEnd - 1)) + 1;
+        Optional<ReplacementProof> proof = audit.map(each -> new ReplacementProof(each, log::view));
         try (Staging staging = new Staging(disk, directory)) {
-            for (int i = from; i < to; i++) {
-                if (!copySegment(view, i, staging, refill, audit)) {
-                    return false;
-                }
+            boolean usable = true;
+            for (int i = from; usable && i < to; i++) {
+                usable = copySegment(view, i, staging, refill, proof);
+            }
+            if (refill.missedAny() || (proof.isPresent() && !completeProof(proof.get(), view.endOffsetOf(to - 1)))) {
+                return false;
             }
             if (refill.removals().size() > 1) {
                 throw new IOException("the other copy was compacted during the repair");
@@ -331,18 +336,15 @@ final class LogRepair {
 
     /** Returns whether the staged segment may replace the stored one. */
     private boolean copySegment(
-            SegmentedView view, int index, Staging staging, Refill refill, Optional<Donor.Audit> audit)
+            SegmentedView view, int index, Staging staging, Refill refill, Optional<ReplacementProof> proof)
             throws IOException, Pace.Stopped {
         Segment segment = view.segments().get(index);
         long endOffset = view.endOffsetOf(index);
         staging.begin(segment.baseOffset());
         try (SegmentReader file = new SegmentReader(disk, segment.path())) {
-            List<Part> parts = audit.isEmpty()
-                    ? List.of()
-                    : new Survey(file, segment.size(), segment.baseOffset(), endOffset)
-                            .run(true, batch -> {}, pace)
-                            .parts();
-            SegmentCopy copy = new SegmentCopy(staging, new IntactBatches(file, parts, view.startOffset()), audit);
+            List<Part> parts = proof.isEmpty() ? List.of() : survey(file, view, index);
+            proof.ifPresent(each -> each.onSegment(parts, true));
+            SegmentCopy copy = new SegmentCopy(staging, new IntactBatches(file, parts, view.startOffset()), proof);
             if (segment.size() > 0) {
                 refill.copy(segment.baseOffset(), endOffset, copy);
                 staging.padTo(endOffset, view.epochAt(endOffset - 1));
@@ -350,6 +352,37 @@ final class LogRepair {
             staging.finish();
             return !refill.missedAny() && copy.finish();
         }
+    }
+
+    /** Reads the segments after the copy, including what the mirror has appended meanwhile, and returns whether the proof holds. */
+    private boolean completeProof(ReplacementProof proof, long copiedEnd) throws IOException, Pace.Stopped {
+        SegmentedView view = log.view();
+        for (int i = view.segments().floor(copiedEnd); i < view.segments().count() && proof.needsMore(); i++) {
+            try (SegmentReader file =
+                    new SegmentReader(disk, view.segments().get(i).path())) {
+                List<Part> parts = survey(file, view, i);
+                proof.onSegment(parts, false);
+                IntactBatches intact = new IntactBatches(file, parts, copiedEnd);
+                for (Optional<ByteBuffer> batch = intact.nextUpTo(Long.MAX_VALUE);
+                        batch.isPresent() && proof.needsMore();
+                        batch = intact.nextUpTo(Long.MAX_VALUE)) {
+                    proof.onIntact(batch.get(), batch.get());
+                    pace.spent(batch.get().limit());
+                }
+            }
+        }
+        proof.objection().ifPresent(reason -> LOG.atWarn()
+                .addKeyValue("directory", directory)
+                .addKeyValue("reason", reason)
+                .log("A repair keeps the intact batches instead of taking the source's copy"));
+        return proof.objection().isEmpty();
+    }
+
+    private List<Part> survey(SegmentReader file, SegmentedView view, int index) throws IOException, Pace.Stopped {
+        Segment segment = view.segments().get(index);
+        return new Survey(file, segment.size(), segment.baseOffset(), view.endOffsetOf(index))
+                .run(true, batch -> {}, pace)
+                .parts();
     }
 
     private long removedEnd(Refill refill) {

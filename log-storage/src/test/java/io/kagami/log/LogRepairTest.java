@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.log.DamagedRange.State;
+import io.kagami.log.clean.BatchRewriter;
 import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Keyed;
 import io.kagami.log.clean.Pace;
@@ -448,6 +449,11 @@ class LogRepairTest {
         @Override
         public boolean mayReplace(ByteBuffer intact, ByteBuffer other) {
             return intact.equals(other);
+        }
+
+        @Override
+        public void readKeys(ByteBuffer batch, BatchRewriter.Sink sink) throws BatchRewriter.Unreadable {
+            new PlainRewriter().read(batch, sink);
         }
     }
 

@@ -14,6 +14,7 @@ import io.kagami.log.repair.Donor;
 import io.kagami.log.repair.Donor.Chunk;
 import io.kagami.log.repair.Donor.Unavailable;
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.SourceLoss;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.runtime.Inspections;
@@ -21,8 +22,6 @@ import io.kagami.mirror.source.RangeReader;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.Tasks;
-import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -130,9 +129,10 @@ final class Donors {
             StoredState stored = Tasks.orTimeout(states.read(replica.id()).copy(), TIMEOUT_MS)
                     .join()
                     .state();
+            // A lost source topic will never supply a range, and consumers could not read past one that waits for it.
             boolean unaligned = stored != null
                     && (Lifecycle.mayHaveForeignRecords(stored.state())
-                            || isTopicGone(stored.state().error()));
+                            || SourceLoss.of(stored.state()).isPresent());
             if (unaligned) {
                 incomplete.add(replica);
             }
@@ -142,11 +142,6 @@ final class Donors {
         } catch (CompletionException e) {
             return new Source(replica, topic, false, Optional.of(unavailable(name, Causes.of(e))));
         }
-    }
-
-    /** Such a source will never supply a range, and consumers could not read past one that waits for it. */
-    private static boolean isTopicGone(Notice error) {
-        return error != null && (error.is(StatusCode.TOPIC_DELETED) || error.is(StatusCode.TOPIC_RECREATED));
     }
 
     private boolean isInSync(Replica replica) {

@@ -1,6 +1,7 @@
 package io.kagami.broker.repair;
 
 import io.kagami.log.LogOptions;
+import io.kagami.log.clean.BatchRewriter;
 import io.kagami.log.repair.Donor;
 import io.kagami.mirror.core.SameRecords;
 import io.kagami.mirror.core.TailSearch.Verdict;
@@ -29,6 +30,18 @@ record SourceAudit(LogOptions.Compaction policy, long nowMs) implements Donor.Au
             return intact.equals(other) || (!contradicts(intact, other) && lacksOnlyOldRecords(intact, other));
         } catch (MalformedRecords unreadable) {
             return false;
+        }
+    }
+
+    @Override
+    public void readKeys(ByteBuffer batch, BatchRewriter.Sink sink) throws BatchRewriter.Unreadable {
+        try {
+            RecordBatches.forEachRecord(
+                    batch,
+                    INFLATED_BYTES_MAX,
+                    record -> sink.onRecord(record.offset(), record.key(), record.value() != null));
+        } catch (MalformedRecords e) {
+            throw new BatchRewriter.Unreadable(e.getMessage(), e);
         }
     }
 

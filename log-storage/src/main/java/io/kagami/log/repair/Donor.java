@@ -1,6 +1,7 @@
 package io.kagami.log.repair;
 
 import io.kagami.log.Removals;
+import io.kagami.log.clean.BatchRewriter;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
@@ -33,6 +34,9 @@ public interface Donor {
         boolean contradicts(ByteBuffer intact, ByteBuffer other);
 
         boolean mayReplace(ByteBuffer intact, ByteBuffer other);
+
+        /** Decodes a batch for the {@link ReplacementProof}, which needs codecs that this module lacks. */
+        void readKeys(ByteBuffer batch, BatchRewriter.Sink sink) throws BatchRewriter.Unreadable;
     }
 
     /** Blocks for a bounded time. */

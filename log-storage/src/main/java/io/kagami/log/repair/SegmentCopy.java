@@ -5,25 +5,27 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Stages one donor's batches in place of a whole segment, and has the donor's audit approve each intact batch that they replace. Used once. */
+/** Stages one donor's batches in place of a whole segment, and shows the proof each intact batch that they replace. Used once. */
 public final class SegmentCopy implements Refill.Sink {
     private static final ByteBuffer NO_BATCH = ByteBuffer.allocate(0);
 
     private final Staging staging;
     private final IntactBatches intact;
-    private final Optional<Donor.Audit> audit;
-    private boolean approved = true;
+    private final Optional<ReplacementProof> proof;
 
-    public SegmentCopy(Staging staging, IntactBatches intact, Optional<Donor.Audit> audit) {
+    public SegmentCopy(Staging staging, IntactBatches intact, Optional<ReplacementProof> proof) {
         this.staging = staging;
         this.intact = intact;
-        this.audit = audit;
+        this.proof = proof;
     }
 
     @Override
     public void onBatch(ByteBuffer batch) throws IOException {
         review(BatchHeader.baseOffset(batch, 0) - 1, NO_BATCH);
         review(BatchHeader.lastOffset(batch, 0), batch);
+        if (proof.isPresent()) {
+            proof.get().onCopied(batch);
+        }
         staging.add(batch);
     }
 
@@ -32,19 +34,19 @@ public final class SegmentCopy implements Refill.Sink {
         // The caller discards a copy that lacks offsets above the log start.
     }
 
-    /** Returns whether the audit has approved the whole segment. */
+    /** Returns false if the proof has already failed. */
     public boolean finish() throws IOException {
         review(Long.MAX_VALUE, NO_BATCH);
-        return approved;
+        return proof.filter(ReplacementProof::hasFailed).isEmpty();
     }
 
     private void review(long lastOffset, ByteBuffer replacement) throws IOException {
-        while (approved && audit.isPresent()) {
+        while (proof.isPresent() && !proof.get().hasFailed()) {
             Optional<ByteBuffer> replaced = intact.nextUpTo(lastOffset);
             if (replaced.isEmpty()) {
                 return;
             }
-            approved = audit.get().mayReplace(replaced.get(), replacement);
+            proof.get().onIntact(replaced.get(), replacement);
         }
     }
 }

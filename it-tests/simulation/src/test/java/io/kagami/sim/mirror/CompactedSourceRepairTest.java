@@ -6,8 +6,12 @@ import static org.assertj.core.api.Assertions.tuple;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.Cleaner;
+import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Node;
 import java.util.List;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.utils.Utils;
 import org.junit.jupiter.api.Test;
@@ -16,6 +20,21 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** The source has compacted away records that this cluster still needs, and then the batch at offset 4 decays. */
 class CompactedSourceRepairTest extends DamageScenarios {
+    private boolean topicIds = true;
+
+    @Override
+    void create(int partitions) {
+        if (topicIds) {
+            super.create(partitions);
+        } else {
+            world.source.fetchVersion = 12;
+            source = world.source
+                    .create("t0", partitions, Uuid.ZERO_UUID)
+                    .partitions
+                    .get(0);
+        }
+    }
+
     private void mirrorKeys(String cleanupPolicy) {
         configure(cleanupPolicy);
         put("a", "b", "c");
@@ -122,6 +141,90 @@ class CompactedSourceRepairTest extends DamageScenarios {
             assertThat(scrub()).isZero();
             assertThat(consume(0, source.end)).containsOnlyKeys(2L, 5L, 6L, 7L, 8L, 9L, 10L);
             assertThat(world.ledger()).isEmpty();
+        });
+    }
+
+    /** Deletes the key during a pause that outlasts the tombstone. */
+    private void missTombstone(String key) {
+        Operator.ok(world.operator.pause("t0"));
+        long offset = source.end;
+        source.put(new SimpleRecord(world.source.env.wallMs(), Utils.utf8(key), null));
+        put("x", "y");
+        Cleaner.compact(source, 1);
+        Cleaner.expire(source, offset);
+        Operator.ok(world.operator.resume("t0"));
+        world.awaitEqual();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {1, 3})
+    void anIntactValueWhoseTombstoneWasNeverMirroredStays(int nodes) {
+        settings.put("log.cleaner.backoff.ms", "3600000");
+        simulate(1, nodes, () -> {
+            mirrorKeys("compact");
+            put("e");
+            missTombstone("a");
+            assertOnlyTheDamagedBatchIsLost();
+        });
+    }
+
+    @Test
+    void aDamagedValueWhoseTombstoneWasNeverMirroredIsReported() {
+        settings.put("log.cleaner.backoff.ms", "3600000");
+        simulate(() -> {
+            mirrorKeys("compact");
+            missTombstone("e");
+            assertOnlyTheDamagedBatchIsLost();
+        });
+    }
+
+    /** The gap lies before the damage, so only the keys tell whether the first value of "a" may go. */
+    @ParameterizedTest
+    @ValueSource(strings = {"none", "open", "aborted", "committed"})
+    void onlyACommittedRecordOfItsKeyReplacesAValue(String newer) {
+        settings.put("log.cleaner.backoff.ms", "3600000");
+        simulate(() -> {
+            mirrorKeys("compact");
+            missTombstone("a");
+            endSegment();
+            put("p", "q");
+            endSegment();
+            put("p", "r", "s");
+            world.awaitEqual();
+            Cleaner.compact(source, 1);
+            boolean replaced = newer.equals("committed");
+            if (!newer.equals("none")) {
+                SimpleRecord record = new SimpleRecord(world.source.env.wallMs(), Utils.utf8("a"), new byte[1]);
+                source.put(MemoryRecords.withTransactionalRecords(
+                        source.end, Compression.NONE, 1, (short) 0, 0, source.epoch, record));
+                if (!newer.equals("open")) {
+                    source.endTransaction(1, replaced);
+                }
+            }
+            world.await("the newer record", () -> copy().end() == source.end);
+            Harm.VALUE.to(batch(leader(), 3, 0));
+
+            assertThat(scrub()).isEqualTo(replaced ? 0 : 1);
+            assertThat(consume(0, 6).containsKey(0L)).isEqualTo(!replaced);
+        });
+    }
+
+    @Test
+    void aRecreatedTopicWithoutAnIdIsNotAwaited() {
+        topicIds = false;
+        simulate(() -> {
+            mirrorKeys("compact");
+            SourceLog old = source;
+            create(1);
+            source.epochStarts.clear();
+            source.lead(old.leader, old.epoch - source.epoch);
+            put("u");
+            world.await(
+                    "the failure",
+                    () -> world.state("t0", 0).error() != null
+                            && world.state("t0", 0).error().is(StatusCode.SOURCE_OFFSET_DECREASED));
+            world.source.stopAll();
+            assertOnlyTheDamagedBatchIsLost();
         });
     }
 

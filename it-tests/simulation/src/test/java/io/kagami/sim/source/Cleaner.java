@@ -48,6 +48,11 @@ public final class Cleaner extends MemoryRecords.RecordFilter {
         }
     }
 
+    /** Removes the batch at the offset, as Kafka does once its tombstones have expired. */
+    public static void expire(SourceLog log, long offset) {
+        log.rewrite(log.history.get(offset), MemoryRecords.EMPTY);
+    }
+
     private MemoryRecords filter(SourceLog.Batch batch) {
         ByteBuffer kept = MemoryRecords.readableRecords(ByteBuffer.wrap(batch.bytes()))
                 .filterTo(this, ByteBuffer.allocate(batch.bytes().length), BufferSupplier.NO_CACHING, Integer.MAX_VALUE)
