@@ -82,7 +82,9 @@ class LifecycleMutantsTest extends MutantSuite {
             mistakeMutant(
                     "a repair adopts the source's compaction",
                     Invariant.LAST_COPY,
-                    edit("log/LogRepair", "donor.mayAdoptCompaction(chunk, log.view().endOffset())", "true")),
+                    edit("log/LogRepair", "donor.mayAdoptCompaction(chunk, log.view().endOffset())", "true"),
+                    edit("log/repair/ReplacementProof", "!kept.contains(offset)", "false"),
+                    edit("log/repair/ReplacementProof", "before || within", "false")),
             mistakeMutant(
                     "a restore accepts the source's held configs",
                     Invariant.LAST_COPY,
