@@ -58,7 +58,7 @@ public final class LogIntegrity {
                 log.repair(log.chain()::markFirstSegment);
                 return null;
             });
-            // Above the recovery point, a start after a crash would take later damage for a torn write and truncate
+            // Above the recovery point, a start after a crash could take later damage for a torn write and truncate
             // there.
             log.force();
         }

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * and give epochs and indexes. After an unclean stop that is always so, and the segments that reach above the recovery point, and
  * always the last one, are checked byte by byte and cut behind the last good batch, as Apache Kafka does. Producers come from the newest
  * snapshot below what is doubtful and the batches behind it, or from all batches when there is none. What is
- * damaged below the recovery point is {@link Damage}: nothing is cut then, and the log opens only after a {@link LogRescue}.
+ * damaged below the recovery point, or is {@link UnflushedDamage no torn write}, is {@link Damage}:
+ * nothing is cut then, and the log opens only after a {@link LogRescue}.
  */
 final class LogLoader implements SegmentLoad.Sink {
     private static final Logger LOG = LoggerFactory.getLogger(LogLoader.class);
@@ -526,6 +527,11 @@ final class LogLoader implements SegmentLoad.Sink {
             snapshot.table().onBatch(batch.header(), batch.at(), control);
         }
         return seen.onBatch(batch.header(), batch.at(), control);
+    }
+
+    @Override
+    public boolean mayBeTornAt(long offset) throws IOException {
+        return UnflushedDamage.endOffset(disk, directory, offset) == offset;
     }
 
     /** The history written at the last clean stop; empty when it is missing, corrupt or contradicts the batches. */

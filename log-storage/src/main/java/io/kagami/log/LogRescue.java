@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LogRescue {
     private static final Logger LOG = LoggerFactory.getLogger(LogRescue.class);
-    private static final long INDEXABLE_OFFSETS = 1L << 31;
+    static final long INDEXABLE_OFFSETS = 1L << 31;
     private static final BatchScan.Source NO_FILE = (target, position) -> -1;
 
     private final Disk disk;
@@ -79,6 +79,8 @@ final class LogRescue {
         }
         if (before.clean()) {
             knownEnd = Math.max(knownEnd, bases.last());
+        } else {
+            knownEnd = UnflushedDamage.endOffset(disk, directory, knownEnd);
         }
         OptionalLong missing = LogLoader.missingFirstSegment(directory, listing, bases.first(), before);
         if (missing.isPresent()) {
@@ -88,6 +90,12 @@ final class LogRescue {
             long next = Optional.ofNullable(bases.higher(base)).orElse(Long.MAX_VALUE);
             boolean last = next == Long.MAX_VALUE;
             long end = rescue(base, next, bases.tailSet(base, false));
+            if (before.recoveryPoint() < next && next < knownEnd) {
+                // Otherwise a power failure could end the log below a range that is stored for a later segment.
+                try (DiskFile file = disk.open(FileNames.of(directory, base, FileNames.LOG))) {
+                    file.force();
+                }
+            }
             boolean contiguous =
                     before.forbidsGap(disk, directory, end, next) && !(end == base && next - end > LogLoader.FAR);
             if ((last || contiguous) && end < Math.min(next, knownEnd)) {

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.time.InstantSource;
+import java.util.Arrays;
 import java.util.Locale;
 import java.util.Random;
 import java.util.UUID;
@@ -84,11 +85,16 @@ class PowerCutTest {
         Files.write(file, bytes);
     }
 
+    private static void tear(Path file) throws IOException {
+        byte[] bytes = Files.readAllBytes(file);
+        Files.write(file, Arrays.copyOf(bytes, bytes.length - 1));
+    }
+
     @Test
     void segmentsThatRecoveryRemovedDoNotComeBackBehindNewerBatches() throws IOException {
         sixBatchesForced();
         Files.delete(root.resolve(OffsetFiles.RECOVERY_POINTS));
-        damage(segment(0), 1);
+        tear(segment(0));
         SimDisk disk = simulated();
         PartitionLog log = open(disk);
         assertThat(log.view().endOffset()).isEqualTo(2);
@@ -107,7 +113,7 @@ class PowerCutTest {
         sixBatchesForced();
         long whole = Files.size(segment(8));
         Files.delete(root.resolve(OffsetFiles.RECOVERY_POINTS));
-        damage(segment(8), 1);
+        tear(segment(8));
         SimDisk disk = simulated();
         assertThat(open(disk).view().endOffset()).isEqualTo(10);
         cutPower(disk);

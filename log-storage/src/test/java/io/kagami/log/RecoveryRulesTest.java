@@ -81,9 +81,9 @@ class RecoveryRulesTest {
         Files.writeString(root.resolve(OffsetFiles.RECOVERY_POINTS), "0\n1\nt 0 " + recoveryPoint + "\n");
     }
 
-    private void flipLastByte(long base) throws IOException {
+    private void tearLastBatch(long base) throws IOException {
         byte[] bytes = Files.readAllBytes(file(base, ".log"));
-        bytes[bytes.length - 1] ^= 1;
+        Arrays.fill(bytes, bytes.length - 150, bytes.length, (byte) 0);
         Files.write(file(base, ".log"), bytes);
     }
 
@@ -123,7 +123,7 @@ class RecoveryRulesTest {
     void kafka673_aSegmentIsCheckedIfItReachesAboveTheRecoveryPointOrIsTheLast(
             long damaged, long recoveryPoint, long end) throws IOException {
         sevenBatches();
-        flipLastByte(damaged);
+        tearLastBatch(damaged);
         uncleanWith(recoveryPoint);
         assertThat(endAtStart()).isEqualTo(end);
         if (end > 0 && end < 14) {
@@ -138,7 +138,7 @@ class RecoveryRulesTest {
     @ValueSource(longs = {0, 4, 8, 12})
     void kafka673_afterACleanStopRecordsAreNotReadAgain(long damaged) throws IOException {
         sevenBatches();
-        flipLastByte(damaged);
+        tearLastBatch(damaged);
         assertThat(endAtStart()).isEqualTo(14);
     }
 

@@ -434,7 +434,7 @@ class SegmentedLogTest {
     }
 
     @Test
-    void aTornOrDamagedTailIsCutAfterAnUncleanStop() throws IOException {
+    void aTornTailIsCutAfterAnUncleanStop() throws IOException {
         PartitionLog log = fresh();
         log.appendMirrored(join(batch(0, 0, 3), batch(3, 0, 3), batch(6, 0, 3)));
         directory.close();
@@ -447,7 +447,7 @@ class SegmentedLogTest {
         assertThat(Files.size(file(0, ".log"))).isEqualTo(3L * size);
 
         byte[] bytes = Files.readAllBytes(file(0, ".log"));
-        bytes[2 * size - 1] ^= 1;
+        System.arraycopy(new byte[30], 0, bytes, 2 * size - 30, 30);
         Files.write(file(0, ".log"), bytes);
         Files.delete(root.resolve(FileLogDirectory.CLEAN));
         Files.delete(root.resolve(OffsetFiles.RECOVERY_POINTS)); // not known to have been on disk

@@ -120,7 +120,7 @@ class StorageRulesTest {
         Files.delete(root.resolve(FileLogDirectory.CLEAN));
         Files.writeString(root.resolve(OffsetFiles.RECOVERY_POINTS), "0\n1\nt 0");
         byte[] first = Files.readAllBytes(file(0, ".log"));
-        first[first.length - 1] ^= 1;
+        System.arraycopy(new byte[150], 0, first, first.length - 150, 150); // A torn write.
         Files.write(file(0, ".log"), first);
         assertThat(open(new FileDisk()).view().endOffset()).isEqualTo(2);
     }

@@ -7,7 +7,6 @@ import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.replication.ReplicaState;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.repair.Repairs;
-import io.kagami.log.LogDirectory;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -45,10 +44,6 @@ public final class BrokerAccess {
 
     public static SyncedOffsets syncedOffsets(Broker broker) {
         return (SyncedOffsets) field(field(broker, "runningMirrors"), "states");
-    }
-
-    public static LogDirectory logs(Broker broker) {
-        return (LogDirectory) field(field(field(broker, "health"), "parts"), "logs");
     }
 
     public static Repairs repairs(Broker broker) {

@@ -25,6 +25,11 @@ public final class SegmentLoad {
     /** Learns from every batch in order; returns the transaction a batch aborted, or null. */
     public interface Sink {
         Aborted onBatch(BatchScan batch) throws IOException;
+
+        /** Whether a crash explains the invalid bytes at this offset. It is asked before they are truncated. */
+        default boolean mayBeTornAt(long offset) throws IOException {
+            return true;
+        }
     }
 
     /**
@@ -125,7 +130,8 @@ public final class SegmentLoad {
         }
         fault = fault == null ? scan.fault() : fault;
         int valid = Math.toIntExact(scan.position());
-        if (valid < fileBytes && (!mode.cut() || end < mode.forcedTo())) {
+        if (valid < fileBytes
+                && (!mode.cut() || end < mode.forcedTo() || (mode.checkCrc() && !sink.mayBeTornAt(end)))) {
             throw new Damage(segment.path() + " is damaged at position " + valid + ", offset " + end + ": "
                     + (fault == null ? "torn batch" : fault));
         }

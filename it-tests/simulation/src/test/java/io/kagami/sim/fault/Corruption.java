@@ -13,7 +13,6 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.kafka.common.TopicPartition;
@@ -139,10 +138,7 @@ public final class Corruption {
         List<Located> batches = NodeFiles.batches(faults.anyNode(), partition).stream()
                 .filter(each -> !each.batch().isControlBatch() && each.batch().countOrNull() > 0)
                 .toList();
-        if (batches.isEmpty()
-                || !Health.recovered(world)
-                || !scrubAll()
-                || !world.nodes().stream().allMatch(this::checkpoint)) {
+        if (batches.isEmpty() || !Health.recovered(world) || !scrubAll()) {
             return;
         }
         RecordBatch chosen = faults.pick(batches).batch();
@@ -161,15 +157,6 @@ public final class Corruption {
             }
         }
         scrubAll();
-    }
-
-    /** After a crash, no log can tell damage above its stored recovery point from a torn write. */
-    private boolean checkpoint(Node node) {
-        if (!node.ready()) {
-            return false;
-        }
-        CompletableFuture<?> written = node.checkpoint();
-        return world.scheduler().awaitUntil(SCRUB_MS, written::isDone) && !written.isCompletedExceptionally();
     }
 
     private boolean scrubAll() {

@@ -35,7 +35,7 @@ class SoleReplicaRepairTest extends DamageScenarios {
         });
     }
 
-    /** Until the recovery point is stored, a start after a crash takes damage for a torn write. */
+    /** Until the recovery point is stored, a start after a crash takes missing bytes for a torn write. */
     private void awaitCheckpoint() {
         world.run(60_000);
     }
@@ -124,6 +124,21 @@ class SoleReplicaRepairTest extends DamageScenarios {
             world.source.holes = 0;
             mirror(5);
             world.run(12 * 60_000);
+            world.source.stopAll();
+            Located lost = batch(leader(), 0, 1);
+            leader().kill();
+            Harm.VALUE.to(lost);
+            world.restartAll();
+            failOverWithoutSource();
+            assertOnlyLoss(lost.batch().baseOffset(), lost.batch().lastOffset());
+        });
+    }
+
+    @Test
+    void damageAboveTheRecoveryPointLosesOnlyItsBatch() {
+        simulate(() -> {
+            world.source.holes = 0;
+            mirror(5);
             world.source.stopAll();
             Located lost = batch(leader(), 0, 1);
             leader().kill();

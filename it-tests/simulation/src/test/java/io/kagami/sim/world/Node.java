@@ -6,7 +6,6 @@ import io.kagami.broker.BrokerConfig;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.broker.repair.Repairs;
-import io.kagami.log.LogDirectory;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileCache;
 import io.kagami.sim.disk.SimFileSystem;
@@ -136,15 +135,6 @@ public final class Node {
             FileCache cache = disk.cache(process.path(DATA));
             cache.evictIdle();
             cache.evictIdle();
-            return null;
-        });
-    }
-
-    /** Writes the checkpoints, as the node does once a minute. The node must be ready. */
-    public CompletableFuture<?> checkpoint() {
-        LogDirectory logs = BrokerAccess.logs(broker());
-        return process.start("checkpoint", () -> {
-            logs.checkpoint();
             return null;
         });
     }

@@ -1,0 +1,110 @@
+package io.kagami.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.Random;
+import java.util.function.UnaryOperator;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** The logs have two segments of four batches, whose values are zeros, and no recovery point. */
+class UnflushedDamageTest {
+    private static final int BATCH_BYTES = batch(0).build().limit();
+
+    @TempDir
+    Path root;
+
+    private static TestBatches.Builder batch(long offset) {
+        return TestBatches.batch().offset(offset).epoch(1).records(2).valueBytes(1_200);
+    }
+
+    private RepairedLog filled(String name) throws IOException {
+        RepairedLog log = new RepairedLog(
+                Files.createDirectory(root.resolve(name)), new LogOptions(4 * BATCH_BYTES, Long.MAX_VALUE, 0, 4096));
+        LongStream.range(0, 8)
+                .forEach(i -> log.log().appendMirrored(batch(2 * i).build()));
+        return log;
+    }
+
+    private static void crashWith(RepairedLog log, int base, UnaryOperator<byte[]> change) throws IOException {
+        Path file = log.files("0+" + base + "\\.log").get(0);
+        log.close();
+        Files.write(file, change.apply(Files.readAllBytes(file)));
+        log.start();
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "0, 900", "2, 0", "2, 6", "2, 8", "2, 11", "2, 16", "2, 18", "2, 26", "6, 8", "6, 900", "10, 0", "10, 900",
+        "14, 18", "14, 24", "14, 900"
+    })
+    void aFlippedBitCostsOnlyItsBatchUntilADonorRepairsIt(long offset, int byteOfBatch) throws Exception {
+        try (RepairedLog log = filled("log");
+                RepairedLog donor = filled("donor")) {
+            log.flip(offset, byteOfBatch);
+            for (int crashes = 0; crashes < 2; crashes++) {
+                log.crashAndStart();
+                assertThat(log.view().endOffset()).isEqualTo(16);
+                assertThat(log.view().damage()).containsExactly(DamagedRange.pending(offset, offset + 2));
+            }
+            log.repair(donor);
+            RepairedLog.assertIntact(log.log());
+            assertThat(LogModel.offsets(log.view())).isEqualTo(LogModel.offsets(donor.view()));
+        }
+    }
+
+    @Test
+    void aRaisedBaseOffsetAlsoPutsTheNextBatchInDoubt() throws IOException {
+        try (RepairedLog log = filled("log")) {
+            log.flip(10, 6);
+            log.crashAndStart();
+            assertThat(log.view().endOffset()).isEqualTo(16);
+            assertThat(log.view().damage()).containsExactly(DamagedRange.pending(10, 14));
+        }
+    }
+
+    @Test
+    void anOverwrittenBatchIsDamage() throws IOException {
+        try (RepairedLog log = filled("log")) {
+            byte[] noise = new byte[BATCH_BYTES];
+            new Random(1).nextBytes(noise);
+            crashWith(log, 8, bytes -> {
+                System.arraycopy(noise, 0, bytes, BATCH_BYTES, BATCH_BYTES);
+                return bytes;
+            });
+            assertThat(log.view().endOffset()).isEqualTo(16);
+            assertThat(log.view().damage()).containsExactly(DamagedRange.pending(10, 12));
+        }
+    }
+
+    @Test
+    void anUnwrittenSectorBeforeValidBatchesIsATornWrite() throws IOException {
+        try (RepairedLog log = filled("log")) {
+            int sector = (BATCH_BYTES + 1_275) / 512 * 512;
+            crashWith(log, 0, bytes -> {
+                Arrays.fill(bytes, sector, sector + 512, (byte) 0);
+                return bytes;
+            });
+            assertThat(log.view().endOffset()).isEqualTo(2);
+            RepairedLog.assertIntact(log.log());
+        }
+    }
+
+    @Test
+    void aTornWriteAfterDamageIsStillTruncated() throws IOException {
+        try (RepairedLog log = filled("log")) {
+            log.flip(10, 900);
+            log.flip(2, 900);
+            crashWith(log, 8, bytes -> Arrays.copyOf(bytes, bytes.length - 1));
+            assertThat(log.view().endOffset()).isEqualTo(14);
+            assertThat(log.view().damage()).containsExactly(DamagedRange.pending(2, 4), DamagedRange.pending(10, 12));
+        }
+    }
+}
