@@ -115,9 +115,9 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
         this.cutWatch = new CutWatch(mirror, cuts);
         this.receipts = new Receipts(mirror, source, leaders, syncs, lags, cuts, this::onReceipt);
-        Tails tails = new Tails(mirror, source, receipts);
+        Tails tails = new Tails(mirror, source, peers, receipts);
         this.tailWatch = new TailWatch(mirror, source, tails);
-        this.tailSalvage = new TailSalvage(mirror, source, peers, tails);
+        this.tailSalvage = new TailSalvage(mirror, source, tails);
 
         this.switchovers =
                 new Switchovers(mirror, term, source, leaders, new ForwardReports(leaders, syncs::groupsOnSource));

@@ -64,6 +64,12 @@ public interface PushCalls {
     /** Saves the first committed records of the range that this cluster lacks, with a ledger entry. Requires format version 9. */
     CompletionStage<SalvageStep> salvageTail(MirrorPartition partition, TailRange range);
 
+    /** @param offset the range's common offset, unless records below it differ or records above it are equal */
+    record TailStart(long offset) {}
+
+    /** Searches the range for the offset from which the logs differ, and changes nothing. Requires format version 9. */
+    CompletionStage<TailStart> locateTail(MirrorPartition partition, TailRange range);
+
     /** Compares the ends of both logs, and changes nothing. */
     CompletionStage<Survey> survey(MirrorPartition partition, Target target);
 

@@ -180,6 +180,11 @@ public final class PushLeader implements PushCalls {
     }
 
     @Override
+    public CompletionStage<PushCalls.TailStart> locateTail(MirrorPartition partition, PushCalls.TailRange range) {
+        return new TailLocator(context, partition, range).locate();
+    }
+
+    @Override
     public CompletionStage<VerifyMirrorRecordsResponse> verify(
             MirrorPartition partition, long fromOffset, long toOffset, int bytes) {
         PartitionPush part = led.getOrDefault(partition.topic(), Map.of()).get(partition.partition());

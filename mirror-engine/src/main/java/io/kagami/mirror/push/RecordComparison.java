@@ -56,11 +56,12 @@ final class RecordComparison {
 
     /**
      * @param equal the records that are equal in both logs
+     * @param equalEnd the offset after the last of them, or 0
      * @param difference the first, or null
      */
-    record Result(long nextOffset, long bytes, long targetRecords, long equal, Notice difference) {
+    record Result(long nextOffset, long bytes, long targetRecords, long equal, long equalEnd, Notice difference) {
         static Result at(long offset) {
-            return new Result(offset, 0, 0, 0, null);
+            return new Result(offset, 0, 0, 0, 0, null);
         }
 
         Result then(Result next) {
@@ -69,6 +70,7 @@ final class RecordComparison {
                     bytes + next.bytes,
                     targetRecords + next.targetRecords,
                     equal + next.equal,
+                    Math.max(equalEnd, next.equalEnd),
                     next.difference);
         }
     }
@@ -93,6 +95,7 @@ final class RecordComparison {
 
     private long targetRecords;
     private long equal;
+    private long equalEnd;
     private Notice difference;
 
     RecordComparison(Rules rules, Local local) {
@@ -136,6 +139,7 @@ final class RecordComparison {
                         .sum(),
                 targetRecords,
                 equal,
+                equalEnd,
                 difference);
     }
 
@@ -170,6 +174,7 @@ final class RecordComparison {
         targetRecords++;
         if (ours != null && ours.hasRecord(theirs.record())) {
             equal++;
+            equalEnd = offset + 1;
         } else if (ours != null
                 || !copy
                 || offset >= local.lastStableOffset()

@@ -260,18 +260,95 @@ class SourceTailTest {
     }
 
     @Test
-    void pushedRecordsAreNoTail() {
-        simulate(1, () -> {
+    void onlyRecordsAfterThePushedOnesAreATail() {
+        simulate(3, () -> {
             mirror();
             failOver();
             write(0, 1);
             assertTail(1);
             ok(world.operator.push("t0", Permit.RECREATE));
             world.await("the push", () -> log(0).end == world.log("t0", 0).end());
-            ok(world.operator.push("t0", Permit.OFF));
-
             assertTail(0);
             assertThat(codes(world.operator.salvage("t0"))).containsExactly(StatusCode.TAIL_COPIED_BACK);
+            ok(world.operator.push("t0", Permit.OFF));
+            assertThat(world.operator.describe().health().notes()).isEmpty();
+            assertTail(0);
+
+            long pushed = log(0).end;
+            write(0, 2);
+            assertTail(2);
+            ok(world.operator.salvage("t0"));
+            world.crash(false);
+            assertTail(0);
+            assertThat(saved(0)).containsExactly(pushed, pushed + 1);
+        });
+    }
+
+    @Test
+    void offsetsThatAreUsedAgainWithinOneEpochAreCountedAndSaved() {
+        simulate(3, () -> {
+            write(0, 300);
+            mirror();
+            failOver();
+            assertTail(0);
+            log(0).crash(40);
+            write(0, 41);
+            assertTail(41);
+
+            // Neither the end offset nor the epoch shows this change.
+            log(1).crash(2);
+            write(1, 2);
+            world.run(300_000);
+            assertTail(43);
+            ok(world.operator.salvage("t0"));
+            assertTail(0);
+            assertThat(saved(0)).isEqualTo(LongStream.range(265, 306).boxed().toList());
+            assertThat(saved(1)).containsExactly(3L, 4L);
+        });
+    }
+
+    @Test
+    void aDivergenceOverSeveralEpochsIsCountedFromItsStart() {
+        simulate(1, () -> {
+            SourceLog other = log(0).copy();
+            log(0).lead(log(0).leader, 2);
+            write(0, 3);
+            mirror();
+            failOver();
+            log(0).become(other);
+            log(0).lead(log(0).leader, 1);
+            write(0, 2);
+            log(0).lead(log(0).leader, 2);
+            write(0, 2);
+
+            assertTail(4);
+            ok(world.operator.salvage("t0"));
+            assertThat(saved(0)).containsExactly(5L, 6L, 7L, 8L);
+        });
+    }
+
+    @Test
+    void aSourceThatWasLoadedWithTheSameRecordsIsSampledAndHasNoTail() {
+        simulate(1, () -> {
+            for (int i = 0; i < 100; i++) {
+                log(0).appendBatch(1, 40_000);
+            }
+            mirror();
+            failOver();
+            List<SourceLog.Batch> exported = List.copyOf(log(0).history.values());
+            world.source.topics.remove("t0");
+            world.source.create("t0", 2);
+            exported.forEach(batch -> batch.decode().forEach(record -> log(0).put(new SimpleRecord(record))));
+            log(0).endTransaction(1, false);
+            assertTail(0);
+            assertThat(log(0).history.values())
+                    .filteredOn(SourceLog.Batch::served)
+                    .hasSizeLessThan(30);
+
+            write(0, 2);
+            assertTail(2);
+            ok(world.operator.salvage("t0"));
+            assertThat(saved(0)).containsExactly(106L, 107L);
         });
     }
 
@@ -318,7 +395,7 @@ class SourceTailTest {
         simulate(3, () -> {
             mirror();
             failOver();
-            for (int i = 0; i < 12; i++) {
+            for (int i = 0; i < 40; i++) {
                 log(0).appendBatch(1, 200_000);
             }
             world.source.links().forEach(link -> link.delay(400, 0));
@@ -327,7 +404,7 @@ class SourceTailTest {
             world.restartAll();
 
             salvageByCli();
-            assertThat(saved(0)).isEqualTo(LongStream.range(5, 17).boxed().toList());
+            assertThat(saved(0)).isEqualTo(LongStream.range(5, 45).boxed().toList());
         });
     }
 

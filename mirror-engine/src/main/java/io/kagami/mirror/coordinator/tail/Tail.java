@@ -8,32 +8,47 @@ import org.apache.kafka.common.Uuid;
 /**
  * How far one source partition is accounted for since a stop.
  *
- * @param commonOffset both logs have the same batches below it
+ * @param pushId the last push to the source since that stop, or 0
+ * @param commonOffset the records below it were mirrored or pushed
+ * @param matchedOffset samples show that the logs are also equal up to this higher offset, as after an export; otherwise 0. Only the count relies on
+ *     it: a salvage compares every record.
  * @param savedOffset every committed record below it is on this cluster or in a salvage file. It begins below {@code commonOffset} if the stop has
  *     aborted a transaction, which the source can still commit.
- * @param epoch a leader epoch in which the source's log reached both offsets, or -1
+ * @param epoch a leader epoch in which the source's log reached the common and the saved offset, or -1
  * @param endOffset the source's last known high watermark
  */
-record Tail(long stopId, Uuid sourceTopicId, long commonOffset, long savedOffset, int epoch, long endOffset) {
-    private static final int BYTES = 6 * Long.BYTES + Integer.BYTES;
+record Tail(
+        long stopId,
+        long pushId,
+        Uuid sourceTopicId,
+        long commonOffset,
+        long matchedOffset,
+        long savedOffset,
+        int epoch,
+        long endOffset) {
+    private static final int BYTES = 8 * Long.BYTES + Integer.BYTES;
 
-    static Tail afterStop(long stopId, Uuid sourceTopicId, PartitionReceipt stop, int epoch) {
+    static Tail afterStop(long stopId, long pushId, Uuid sourceTopicId, PartitionReceipt stop, int epoch) {
         long end = stop.lastMirroredOffset();
         long first = stop.aborted().stream()
                 .mapToLong(Receipt.AbortedTransaction::firstOffset)
                 .filter(offset -> offset >= 0)
                 .reduce(end, Math::min);
-        return new Tail(stopId, sourceTopicId, end, first, epoch, end);
+        return new Tail(stopId, pushId, sourceTopicId, end, 0, first, epoch, end);
     }
 
-    /** For a partition of which nothing was mirrored. */
-    static Tail whole(long stopId, Uuid sourceTopicId) {
-        return new Tail(stopId, sourceTopicId, 0, 0, -1, 0);
+    /** For a partition that was pushed up to the offset, or of which nothing was copied. */
+    static Tail from(long stopId, long pushId, Uuid sourceTopicId, long offset) {
+        return new Tail(stopId, pushId, sourceTopicId, offset, 0, offset, -1, offset);
+    }
+
+    long equalOffset() {
+        return Math.max(commonOffset, matchedOffset);
     }
 
     /** The offsets that are neither mirrored nor saved. */
     long unsaved() {
-        return Math.max(0, endOffset - Math.max(commonOffset, savedOffset));
+        return Math.max(0, endOffset - Math.max(equalOffset(), savedOffset));
     }
 
     /**
@@ -44,23 +59,43 @@ record Tail(long stopId, Uuid sourceTopicId, long commonOffset, long savedOffset
     Tail measured(long startOffset, long epochEnd, long highWatermark) {
         long kept = epochEnd < 0 ? Long.MAX_VALUE : epochEnd;
         long saved = Math.max(startOffset, Math.min(savedOffset, kept));
-        return new Tail(stopId, sourceTopicId, Math.min(commonOffset, kept), saved, epoch, highWatermark);
+        long matched = kept < commonOffset ? 0 : Math.min(matchedOffset, highWatermark);
+        return new Tail(
+                stopId, pushId, sourceTopicId, Math.min(commonOffset, kept), matched, saved, epoch, highWatermark);
+    }
+
+    /** Applies a comparison of records. If equal records were replaced, so were the saved ones that followed them. */
+    Tail beginningAt(long offset) {
+        long saved = offset < equalOffset() ? Math.min(savedOffset, offset) : savedOffset;
+        long matched = offset > commonOffset ? offset : 0;
+        return new Tail(
+                stopId, pushId, sourceTopicId, Math.min(commonOffset, offset), matched, saved, epoch, endOffset);
     }
 
     Tail savedTo(long offset, int leaderEpoch) {
-        return new Tail(stopId, sourceTopicId, commonOffset, offset, leaderEpoch, Math.max(endOffset, offset));
+        return new Tail(
+                stopId,
+                pushId,
+                sourceTopicId,
+                commonOffset,
+                matchedOffset,
+                offset,
+                leaderEpoch,
+                Math.max(endOffset, offset));
     }
 
     Tail deletedOnSource() {
-        return new Tail(stopId, sourceTopicId, commonOffset, savedOffset, epoch, 0);
+        return new Tail(stopId, pushId, sourceTopicId, commonOffset, matchedOffset, savedOffset, epoch, 0);
     }
 
     ByteBuffer encode() {
         return ByteBuffer.allocate(BYTES)
                 .putLong(stopId)
+                .putLong(pushId)
                 .putLong(sourceTopicId.getMostSignificantBits())
                 .putLong(sourceTopicId.getLeastSignificantBits())
                 .putLong(commonOffset)
+                .putLong(matchedOffset)
                 .putLong(savedOffset)
                 .putInt(epoch)
                 .putLong(endOffset)
@@ -70,7 +105,9 @@ record Tail(long stopId, Uuid sourceTopicId, long commonOffset, long savedOffset
     static Tail decode(ByteBuffer row) {
         return new Tail(
                 row.getLong(),
+                row.getLong(),
                 new Uuid(row.getLong(), row.getLong()),
+                row.getLong(),
                 row.getLong(),
                 row.getLong(),
                 row.getInt(),

@@ -9,22 +9,14 @@ import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.coordinator.tail.Tails.Reading;
 import io.kagami.mirror.core.TopicRequest;
-import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.peer.MirrorPeers;
-import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.peer.PushCalls.TailRange;
-import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
-import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.source.SourceKey;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.MirrorMessages.TopicResult;
-import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -43,7 +35,6 @@ import org.apache.kafka.common.protocol.Errors;
 public final class TailSalvage {
     private static final long WORK_MS = 5_000;
     private static final long RETRY_MS = 10_000;
-    private static final long STEP_TIMEOUT_MS = 60_000;
     private static final int PARTITIONS_AT_ONCE = 16;
 
     /** @param problem why the partition's tail cannot be saved any further now, or null */
@@ -55,15 +46,13 @@ public final class TailSalvage {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final MirrorPeers peers;
     private final Tails tails;
     private final Flow flow;
     private final Flow.Gate requests;
 
-    public TailSalvage(MirrorContext mirror, SourceCluster source, MirrorPeers peers, Tails tails) {
+    public TailSalvage(MirrorContext mirror, SourceCluster source, Tails tails) {
         this.mirror = mirror;
         this.source = source;
-        this.peers = peers;
         this.tails = tails;
         this.flow = new Flow(mirror.executor());
         this.requests = new Flow.Gate(flow, 1);
@@ -93,24 +82,15 @@ public final class TailSalvage {
     }
 
     private CompletableFuture<Map<String, List<Reading>>> measure(List<LocalTopic> topics) {
-        return flow.retry(RETRY_MS, () -> tails.measure(topics)).exceptionally(failure -> {
+        return flow.retry(RETRY_MS, () -> tails.measure(topics, true)).exceptionally(failure -> {
             throw new Refused(Errors.NETWORK_EXCEPTION.code(), notSaved(failure).text());
         });
     }
 
     private CompletableFuture<Map<String, List<Progress>>> saveAll(Map<String, List<Reading>> readings) {
         List<Reading> all = readings.values().stream().flatMap(List::stream).toList();
-        List<SourceKey> keys = all.stream()
-                .filter(reading -> reading.unknown() == null)
-                .map(Reading::key)
-                .toList();
-        return Stages.<Map<SourceKey, EndOffsets.End>>of(done ->
-                        EndOffsets.readCommitted(source, keys, OffsetQuery.LAST_STABLE.timestamp(), done::complete))
-                .thenCompose(stable -> {
-                    long deadlineMs = mirror.executor().elapsedMs() + WORK_MS;
-                    return flow.each(
-                            all, PARTITIONS_AT_ONCE, reading -> save(reading, stable.get(reading.key()), deadlineMs));
-                })
+        long deadlineMs = mirror.executor().elapsedMs() + WORK_MS;
+        return flow.each(all, PARTITIONS_AT_ONCE, reading -> save(reading, deadlineMs))
                 .thenApply(progress -> {
                     Map<String, List<Progress>> byTopic = new TreeMap<>();
                     readings.keySet().forEach(name -> byTopic.put(name, new ArrayList<>()));
@@ -121,18 +101,20 @@ public final class TailSalvage {
                 });
     }
 
-    private CompletableFuture<Progress> save(Reading reading, EndOffsets.End stable, long deadlineMs) {
+    private CompletableFuture<Progress> save(Reading reading, long deadlineMs) {
         Tail tail = reading.tail();
         Progress none = new Progress(tail, 0, false, null);
-        String unknown = reading.unknown() != null ? reading.unknown() : stable.error();
-        if (unknown != null) {
-            return completedFuture(none.end(StatusCode.TAIL_NOT_SAVED.of(unknown)));
+        if (reading.unknown() != null) {
+            return completedFuture(none.end(StatusCode.TAIL_NOT_SAVED.of(reading.unknown())));
+        }
+        if (tails.comparer().isPending(reading)) {
+            return completedFuture(new Progress(tail, 0, true, null));
         }
         if (tail.unsaved() > 0 && reading.key().partition() >= reading.topic().partitions()) {
             return completedFuture(none.end(StatusCode.TAIL_NEEDS_PARTITIONS.of(
                     source.partitions(reading.key().topic()))));
         }
-        long to = Math.min(stable.offset(), tail.endOffset());
+        long to = reading.stableOffset();
         return flow.iterate(
                         new Progress(tail, 0, tail.savedOffset() < to, null),
                         sum -> !sum.continues() || mirror.executor().elapsedMs() >= deadlineMs,
@@ -144,11 +126,9 @@ public final class TailSalvage {
     }
 
     private CompletableFuture<Progress> step(Reading reading, Progress sum, long to) {
-        LocalTopic topic = reading.topic();
-        MirrorPartition id = new MirrorPartition(
-                mirror.name(), topic.name(), topic.topicId(), reading.key().partition());
+        MirrorPartition id = reading.id();
         Tail tail = sum.tail();
-        return flow.retry(RETRY_MS, () -> leader(id).salvageTail(id, range(reading, tail, to)))
+        return flow.retry(RETRY_MS, () -> tails.comparer().leader(id).salvageTail(id, range(reading, tail, to)))
                 .thenCompose(step -> {
                     Failpoint.reached("salvage:after-ledger");
                     Tail saved = tail.savedTo(step.nextOffset(), reading.leaderEpoch());
@@ -161,25 +141,15 @@ public final class TailSalvage {
     }
 
     private TailRange range(Reading reading, Tail tail, long to) {
-        Receipt receipt = mirror.cluster()
+        if (mirror.cluster()
                 .topic(reading.key().topic())
                 .map(tails::receipt)
                 .filter(last -> last.stopId() == tail.stopId())
-                .orElseThrow(() -> new Refused(
-                        Errors.INVALID_REQUEST.code(), "the topic has changed, or its receipt is not loaded yet"));
-        List<Receipt.AbortedTransaction> aborted = tail.savedOffset() < tail.commonOffset()
-                ? receipt.partitions().get(reading.key().partition()).aborted()
-                : List.of();
-        return new TailRange(
-                tail.stopId(), reading.key().topicId(), tail.commonOffset(), aborted, tail.savedOffset(), to);
-    }
-
-    private PushCalls leader(MirrorPartition id) {
-        int node = mirror.leadership().leader(id);
-        if (node == Leadership.NONE) {
-            throw new Refused(Errors.LEADER_NOT_AVAILABLE.code(), "the partition has no leader on the destination");
+                .isEmpty()) {
+            throw new Refused(Errors.INVALID_REQUEST.code(), "the topic has changed, or its receipt is not loaded yet");
         }
-        return peers.on(node, PushCalls.class, mirror.name(), STEP_TIMEOUT_MS);
+        return new TailRange(
+                tail.stopId(), reading.key().topicId(), tail.commonOffset(), reading.aborted(), tail.savedOffset(), to);
     }
 
     private static Notice notSaved(Throwable failure) {

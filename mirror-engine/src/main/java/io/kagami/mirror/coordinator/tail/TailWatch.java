@@ -66,13 +66,14 @@ public final class TailWatch {
     /** While the source is unreachable, discovery does the retrying. */
     private void round() {
         Set<Uuid> stopped = stopped().map(LocalTopic::topicId).collect(Collectors.toSet());
-        tails.stored().removeIf(id -> !stopped.contains(id));
+        tails.removeIf(id -> !stopped.contains(id));
         scheduleAfter(tails.stored()
                 .load()
                 .thenCompose(loaded -> tails.measure(
                         source.isReachable() && !source.isWrongCluster()
                                 ? watched().toList()
-                                : List.of()))
+                                : List.of(),
+                        false))
                 .thenCompose(readings -> tails.stored().flush()));
     }
 
@@ -94,7 +95,7 @@ public final class TailWatch {
     /** With {@code topics.exclude}, the operator says that a topic's source no longer matters. */
     private Stream<LocalTopic> watched() {
         return stopped()
-                .filter(topic -> !mirror.hasPushed(topic.name()))
+                .filter(topic -> !topic.role().isPushedBy(mirror.name()))
                 .filter(topic ->
                         isRecentDrain(topic) || mirror.config().exclude().excludedBy(topic.name()) == null);
     }
@@ -128,8 +129,10 @@ public final class TailWatch {
 
     /** Measures these stopped topics now, and completes with the names of those for which that has succeeded. */
     public CompletableFuture<Set<String>> compare(List<LocalTopic> topics) {
-        return tails.measure(topics).thenApply(readings -> readings.keySet().stream()
-                .filter(name -> readings.get(name).stream().allMatch(reading -> reading.unknown() == null))
+        return tails.measure(topics, false).thenApply(readings -> readings.keySet().stream()
+                .filter(name -> readings.get(name).stream()
+                        .allMatch(reading ->
+                                reading.unknown() == null && !tails.comparer().isPending(reading)))
                 .collect(Collectors.toSet()));
     }
 
@@ -158,7 +161,7 @@ public final class TailWatch {
 
     /** The offsets that the receipt counts as lost, less those that have been saved. */
     private long knownLoss(LocalTopic topic) {
-        Map<Integer, Tail> measured = tails.stored().of(topic);
+        Map<Integer, Tail> measured = tails.current(topic);
         return Stream.ofNullable(tails.receipt(topic))
                 .flatMap(receipt -> receipt.partitions().stream())
                 .filter(stop -> measured.containsKey(stop.partition()))
@@ -167,6 +170,8 @@ public final class TailWatch {
     }
 
     private static long knownLoss(PartitionReceipt stop, Tail tail) {
-        return Math.max(0, stop.recordsBehind() - Math.max(0, tail.savedOffset() - stop.lastMirroredOffset()));
+        return tail.pushId() > 0
+                ? 0
+                : Math.max(0, stop.recordsBehind() - Math.max(0, tail.savedOffset() - stop.lastMirroredOffset()));
     }
 }

@@ -2,12 +2,15 @@ package io.kagami.mirror.coordinator.tail;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.coordinator.stop.Receipts;
+import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls.TailRange;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.OffsetLookup;
@@ -15,6 +18,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.SourceMirrors;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.platform.Tasks;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -22,34 +26,84 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Measures the tails of stopped topics on the source, by offsets alone. Used on the mirror's loop only. */
+/** Measures the tails of stopped topics on the source, by offsets and then by {@link TailComparer}. Used on the mirror's loop only. */
 public final class Tails {
     /**
      * One source partition at one measurement.
      *
-     * @param unknown why there is no result, or null
+     * @param aborted the source's transactions that the stop has aborted on this cluster
+     * @param before the stored tail when the measurement began, or null
+     * @param tail null if the offsets are unknown
+     * @param unknown why the offsets or the records could not be compared, or null
      */
-    record Reading(LocalTopic topic, SourceKey key, int leaderEpoch, Tail tail, String unknown) {}
+    record Reading(
+            LocalTopic topic,
+            SourceKey key,
+            int leaderEpoch,
+            long startOffset,
+            long stableOffset,
+            List<Receipt.AbortedTransaction> aborted,
+            Tail before,
+            Tail tail,
+            String unknown) {
+        static Reading failed(LocalTopic topic, SourceKey key, String reason) {
+            return new Reading(topic, key, -1, -1, -1, List.of(), null, null, reason);
+        }
+
+        Reading with(Tail compared, String failure) {
+            return new Reading(topic, key, leaderEpoch, startOffset, stableOffset, aborted, before, compared, failure);
+        }
+
+        MirrorPartition id() {
+            return new MirrorPartition(topic.role().mirror(), topic.name(), topic.topicId(), key.partition());
+        }
+
+        /** The range in which a comparison searches for the start of the tail. */
+        TailRange searched() {
+            return new TailRange(tail.stopId(), key.topicId(), tail.equalOffset(), aborted, startOffset, stableOffset);
+        }
+    }
 
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Receipts receipts;
     private final StoredTails stored;
+    private final TailComparer comparer;
 
-    public Tails(MirrorContext mirror, SourceCluster source, Receipts receipts) {
+    public Tails(MirrorContext mirror, SourceCluster source, MirrorPeers peers, Receipts receipts) {
         this.mirror = mirror;
         this.source = source;
         this.receipts = receipts;
         this.stored = new StoredTails(mirror);
+        this.comparer = new TailComparer(mirror, peers);
+    }
+
+    TailComparer comparer() {
+        return comparer;
+    }
+
+    void removeIf(Predicate<Uuid> topicIds) {
+        stored.removeIf(topicIds);
+        comparer.removeIf(topicIds);
+    }
+
+    /** The tails that were measured since the topic's last stop and push, by partition. */
+    Map<Integer, Tail> current(LocalTopic topic) {
+        long pushId = pushId(topic);
+        Map<Integer, Tail> tails = stored.of(topic);
+        tails.values().removeIf(tail -> tail.pushId() < pushId);
+        return tails;
     }
 
     StoredTails stored() {
@@ -65,7 +119,7 @@ public final class Tails {
     long unsaved(LocalTopic topic) {
         return isCopiedBack(topic)
                 ? 0
-                : stored.of(topic).values().stream().mapToLong(Tail::unsaved).sum();
+                : current(topic).values().stream().mapToLong(Tail::unsaved).sum();
     }
 
     /**
@@ -76,7 +130,7 @@ public final class Tails {
         if (topic.role().isStopped() && isCopiedBack(topic)) {
             IntStream.range(0, topic.partitions()).forEach(partition -> ends.put(partition, -1L));
         } else if (topic.role().isStopped()) {
-            stored.of(topic)
+            current(topic)
                     .forEach((partition, tail) -> ends.put(
                             partition, tail.endOffset() == 0 && tail.commonOffset() > 0 ? -1 : tail.endOffset()));
         }
@@ -89,8 +143,8 @@ public final class Tails {
             return CompletableFuture.completedFuture(Map.of());
         }
         return stored.load().thenCompose(loaded -> {
-            Set<Integer> partitions = stored.of(topic).keySet();
-            return measure(partitions.isEmpty() ? List.of() : List.of(topic))
+            Set<Integer> partitions = current(topic).keySet();
+            return measure(partitions.isEmpty() ? List.of() : List.of(topic), true)
                     .thenApply(readings -> readings.getOrDefault(topic.name(), List.of()).stream()
                             .filter(reading -> partitions.contains(reading.key().partition()))
                             .collect(Collectors.toMap(reading -> reading.key().partition(), this::savedRange)));
@@ -98,29 +152,33 @@ public final class Tails {
     }
 
     private TailRange savedRange(Reading reading) {
-        Receipt receipt = receipt(reading.topic());
-        if (reading.unknown() != null || receipt == null) {
+        if (reading.unknown() != null) {
             throw new Refused(
                     Errors.NETWORK_EXCEPTION.code(),
-                    "the saved tail cannot be compared with the target: "
-                            + Objects.requireNonNullElse(reading.unknown(), "the receipt is not loaded yet"));
+                    "the saved tail cannot be compared with the target: " + reading.unknown());
         }
         Tail tail = reading.tail();
-        List<Receipt.AbortedTransaction> aborted = tail.commonOffset() > 0
-                ? receipt.partitions().get(reading.key().partition()).aborted()
-                : List.of();
         return new TailRange(
-                tail.stopId(), reading.key().topicId(), tail.commonOffset(), aborted, 0, tail.savedOffset());
+                tail.stopId(), reading.key().topicId(), tail.commonOffset(), reading.aborted(), 0, tail.savedOffset());
     }
 
-    /** Whether the source's topic has received this cluster's records, by a push or a reverse mirror. */
+    /** Whether the source's topic is receiving this cluster's records, by a push or a reverse mirror. */
     private boolean isCopiedBack(LocalTopic topic) {
-        return mirror.hasPushed(topic.name())
-                || mirror.pushes()
-                        .find(topic.name())
-                        .filter(found -> found.push().target().topicId().equals(source.topicId(topic.name())))
-                        .isPresent()
+        return lastPush(topic).filter(Push::isActive).isPresent()
                 || source.mirrors().loop(topic.name()).isPresent();
+    }
+
+    /** Another mirror can have pushed to the same cluster. */
+    private Optional<Push> lastPush(LocalTopic topic) {
+        return mirror.pushes()
+                .find(topic.name())
+                .map(PushedTopic::push)
+                .filter(push -> push.mirror().equals(mirror.name())
+                        || push.target().topicId().equals(source.topicId(topic.name())));
+    }
+
+    private long pushId(LocalTopic topic) {
+        return lastPush(topic).map(Push::id).orElse(0L);
     }
 
     private boolean hasFailedBack(LocalTopic topic, SourceMirrors.Response mirrors) {
@@ -133,7 +191,7 @@ public final class Tails {
     }
 
     /** Returns the readings by topic. It omits a topic that was copied back, and has none for a topic that the source has deleted. */
-    CompletableFuture<Map<String, List<Reading>>> measure(List<LocalTopic> topics) {
+    CompletableFuture<Map<String, List<Reading>>> measure(List<LocalTopic> topics, boolean forSalvage) {
         if (topics.isEmpty()) {
             return CompletableFuture.completedFuture(Map.of());
         }
@@ -144,11 +202,12 @@ public final class Tails {
                         done -> source.metadata(names, done::complete, done::completeExceptionally)))
                 .thenCompose(metadata -> Stages.<SourceMirrors.Response>of(
                                 done -> source.mirrors().positions(ids, done::complete))
-                        .thenCompose(mirrors -> measure(topics, SourceCluster.userTopics(metadata), mirrors)));
+                        .thenCompose(
+                                mirrors -> measure(topics, SourceCluster.userTopics(metadata), mirrors, forSalvage)));
     }
 
     private CompletableFuture<Map<String, List<Reading>>> measure(
-            List<LocalTopic> topics, Set<String> existing, SourceMirrors.Response mirrors) {
+            List<LocalTopic> topics, Set<String> existing, SourceMirrors.Response mirrors, boolean forSalvage) {
         if (!mirrors.ok()) {
             throw new Refused(Errors.NETWORK_EXCEPTION.code(), mirrors.failure());
         }
@@ -166,51 +225,73 @@ public final class Tails {
             for (int partition = 0; partition < partitions; partition++) {
                 keys.put(new SourceKey(topic.name(), source.topicId(topic.name()), partition), topic);
             }
-            stored.of(topic).forEach((partition, tail) -> {
+            current(topic).forEach((partition, tail) -> {
                 if (partition >= partitions) {
                     stored.put(topic.topicId(), partition, tail.deletedOnSource());
                 }
             });
         }
-        stored.removeIf(copiedBack::contains);
+        removeIf(copiedBack::contains);
         return Stages.<Map<SourceKey, EndOffsets.End>>of(done -> EndOffsets.read(source, keys.keySet(), done::complete))
-                .thenCompose(ends -> Tasks.all(keys.keySet().stream()
-                        .map(key -> read(keys.get(key), key, ends.get(key)))
-                        .toList()))
+                .thenCompose(ends -> Stages.<Map<SourceKey, EndOffsets.End>>of(done -> EndOffsets.readCommitted(
+                                source, keys.keySet(), OffsetQuery.LAST_STABLE.timestamp(), done::complete))
+                        .thenCompose(stable -> Tasks.all(keys.keySet().stream()
+                                .map(key -> read(keys.get(key), key, ends.get(key), stable.get(key)))
+                                .toList())))
+                .thenCompose(all -> comparer.compare(all, forSalvage))
                 .thenApply(all -> {
+                    all.forEach(this::store);
                     all.forEach(reading -> readings.get(reading.key().topic()).add(reading));
                     return readings;
                 });
     }
 
-    private CompletableFuture<Reading> read(LocalTopic topic, SourceKey key, EndOffsets.End end) {
+    private CompletableFuture<Reading> read(
+            LocalTopic topic, SourceKey key, EndOffsets.End end, EndOffsets.End stable) {
         Tail before = stored.get(topic.topicId(), key.partition());
         boolean current = before != null
                 && before.stopId() == topic.desiredIndex()
+                && before.pushId() >= pushId(topic)
                 && source.same(new SourceKey(key.topic(), before.sourceTopicId(), key.partition()));
         Tail known = current ? before : afterStop(topic, key);
-        if (known == null || end.error() != null) {
-            return CompletableFuture.completedFuture(new Reading(
-                    topic, key, -1, null, known == null ? "no receipt has the last mirrored offset" : end.error()));
+        Receipt receipt = receipt(topic);
+        if (known == null || receipt == null) {
+            return CompletableFuture.completedFuture(
+                    Reading.failed(topic, key, "no receipt has the last mirrored offset"));
         }
+        String error = end.error() != null ? end.error() : stable.error();
+        if (error != null) {
+            return CompletableFuture.completedFuture(Reading.failed(topic, key, error));
+        }
+        List<Receipt.AbortedTransaction> aborted = known.commonOffset() > 0 && known.pushId() == 0
+                ? receipt.partitions().get(key.partition()).aborted()
+                : List.of();
         int leaderEpoch = source.fencingEpoch(key.topic(), key.partition());
         return Stages.<OffsetLookup.Response>of(done -> source.offsets()
                         .request(new OffsetLookup.Request(key.topic(), key.partition(), known.epoch(), done::complete)))
                 .thenApply(log -> {
                     if (!log.ok()) {
-                        return new Reading(topic, key, -1, null, log.text());
+                        return Reading.failed(topic, key, log.text());
                     }
                     Tail tail = known.measured(
                             log.sourceStart(),
                             log.epochEnd() == null ? -1 : log.epochEnd().endOffset(),
                             end.offset());
-                    // A salvage may have advanced meanwhile. A tail that is still the receipt's needs no row.
-                    if (Objects.equals(before, stored.get(topic.topicId(), key.partition()))
-                            && (before != null || !tail.equals(known))) {
-                        stored.put(topic.topicId(), key.partition(), tail);
-                    }
-                    return new Reading(topic, key, leaderEpoch, tail, null);
+                    long stableOffset = Math.min(stable.offset(), end.offset());
+                    return new Reading(
+                            topic, key, leaderEpoch, log.sourceStart(), stableOffset, aborted, before, tail, null);
                 });
+    }
+
+    /** A salvage may have advanced meanwhile. A tail that is still the receipt's needs no row. */
+    private void store(Reading reading) {
+        Tail tail = reading.tail();
+        Tail before = stored.get(reading.topic().topicId(), reading.key().partition());
+        if (tail != null
+                && Objects.equals(before, reading.before())
+                && (before != null || tail.pushId() > 0 || !tail.equals(afterStop(reading.topic(), reading.key())))) {
+            stored.put(reading.topic().topicId(), reading.key().partition(), tail);
+        }
     }
 
     /** Null if the end of the mirrored records is unknown. */
@@ -219,8 +300,15 @@ public final class Tails {
         if (receipt == null) {
             return null;
         }
-        if (key.partition() >= receipt.partitions().size() || !source.same(SourceKey.of(topic, 0))) {
-            return Tail.whole(receipt.stopId(), key.topicId());
+        long pushId = pushId(topic);
+        Optional<Long> pushed = lastPush(topic)
+                .filter(push -> push.target().topicId().equals(key.topicId())
+                        && key.partition() < push.partitions().size())
+                .map(push -> push.partitions().get(key.partition()).confirmedOffset());
+        if (pushed.isPresent()
+                || key.partition() >= receipt.partitions().size()
+                || !source.same(SourceKey.of(topic, 0))) {
+            return Tail.from(receipt.stopId(), pushId, key.topicId(), pushed.orElse(0L));
         }
         PartitionReceipt stop = receipt.partitions().get(key.partition());
         // The receipt's epoch is not that of the handed-over records which the stop has restored.
@@ -231,6 +319,7 @@ public final class Tails {
                 .isPresent();
         return stop.lastMirroredOffset() < 0
                 ? null
-                : Tail.afterStop(receipt.stopId(), key.topicId(), stop, restored ? -1 : stop.lastMirroredEpoch());
+                : Tail.afterStop(
+                        receipt.stopId(), pushId, key.topicId(), stop, restored ? -1 : stop.lastMirroredEpoch());
     }
 }
