@@ -83,7 +83,7 @@ class LifecycleMutantsTest extends MutantSuite {
                     "a repair adopts the source's compaction",
                     Invariant.LAST_COPY,
                     edit("log/LogRepair", "donor.mayAdoptCompaction(chunk, log.view().endOffset())", "true"),
-                    edit("log/repair/ReplacementProof", "!kept.contains(offset)", "false"),
+                    edit("log/repair/ReplacementProof", "dropped.get(key) > 0 ? 0 : 1", "0"),
                     edit("log/repair/ReplacementProof", "before || within", "false")),
             mistakeMutant(
                     "a restore accepts the source's held configs",
