@@ -61,15 +61,14 @@ public final class SalvageAction extends MirrorAction {
         TailFiles files = new TailFiles();
         try (Wire wire = connect(REQUEST_TIME)) {
             saveAll(wire);
-            // The ledger also has the files of interrupted commands.
-            new Ledger(wire)
-                    .entries(
-                            mirror,
-                            saved::containsKey,
-                            entry -> files.add(
-                                    entry,
-                                    value(results.get(String.valueOf(entry.get("topic"))), "firstMark")
-                                            .orElse(0L)));
+            // The ledger also has the files of interrupted commands and of failed pushes.
+            new Ledger(wire).entries(mirror, saved::containsKey, entry -> {
+                TopicResult result = results.get(String.valueOf(entry.get("topic")));
+                files.add(
+                        entry,
+                        value(result, "firstMark").orElseThrow(),
+                        value(result, "endMark").orElseThrow());
+            });
         }
         boolean ok = results.values().stream().allMatch(result -> result.errorCode() == 0);
         if (json) {

@@ -243,8 +243,8 @@ public final class SalvageProduceCommand implements Callable<Integer> {
             if (job.records().isBackup()) {
                 screen.printError(
                         "Warning: skipped " + job.records().file()
-                                + ", which is a second copy of records that `kagami mirrors salvage` has saved."
-                                + " Produce the ledger's TAIL_SALVAGED files instead. If one was lost before that, give this file its name.");
+                                + ", which is a second copy of records that an earlier command has saved."
+                                + " Produce the ledger's TAIL_SALVAGED and TARGET_SALVAGED files instead. If one was lost before that, give this file its name.");
                 return;
             }
             try (ProduceJournal journal = openJournal()) {

@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.Consumer;
 
 /** Reads a file of raw batches one batch at a time, and checks each before anybody sees it. */
@@ -29,8 +30,24 @@ final class SalvagedBatches {
                 at += length;
             }
         } catch (IOException e) {
-            throw new Refused("Cannot read " + file + ": " + FileReason.of(e), e);
+            throw unreadable(file, e);
         }
+    }
+
+    /** The file's batch, if it has exactly one. Of a longer file, it reads only the first batch's length. */
+    static Optional<BatchView> only(Path file) {
+        try (FileChannel in = FileChannel.open(file)) {
+            long size = in.size();
+            return size > 0 && length(in, file, 0, size) == size
+                    ? Optional.of(batch(bytes(in, 0, (int) size), file, 0))
+                    : Optional.empty();
+        } catch (IOException e) {
+            throw unreadable(file, e);
+        }
+    }
+
+    private static Refused unreadable(Path file, IOException cause) {
+        return new Refused("Cannot read " + file + ": " + FileReason.of(cause), cause);
     }
 
     private static int length(FileChannel in, Path file, long at, long size) throws IOException {

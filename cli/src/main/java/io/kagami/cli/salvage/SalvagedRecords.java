@@ -64,15 +64,12 @@ final class SalvagedRecords {
 
     /** A quarantined batch is alone in its file. If its base offset is wrong, it misses the named range, or is that range shifted. */
     private void applyNamedRange() {
-        long[] batches = new long[1];
-        boolean[] misplaced = new boolean[1];
-        SalvagedBatches.read(file, batch -> {
-            batches[0]++;
-            misplaced[0] = batch.lastOffset() < name.fromOffset()
-                    || batch.baseOffset() >= name.toOffset()
-                    || batch.lastOffset() + 1 - batch.baseOffset() == name.toOffset() - name.fromOffset();
-        });
-        if (batches[0] > 1 || !misplaced[0]) {
+        boolean misplaced = SalvagedBatches.only(file)
+                .filter(batch -> batch.lastOffset() < name.fromOffset()
+                        || batch.baseOffset() >= name.toOffset()
+                        || batch.lastOffset() + 1 - batch.baseOffset() == name.toOffset() - name.fromOffset())
+                .isPresent();
+        if (!misplaced) {
             fromOffset = Math.max(fromOffset, name.fromOffset());
             toOffset = name.toOffset();
         }

@@ -30,10 +30,12 @@ final class TailFiles {
      * Takes the ledger's entries in their order.
      *
      * @param firstMark entries with a lower mark belong to an earlier stop, after which the topic was mirrored again
+     * @param endMark the end of this stop's marks; other files of a push can have any mark
      */
-    void add(Map<String, Object> entry, long firstMark) {
-        if (!"TAIL_SALVAGED".equals(entry.get("kind"))
+    void add(Map<String, Object> entry, long firstMark, long endMark) {
+        if (!List.of("TAIL_SALVAGED", "TARGET_SALVAGED").contains(entry.get("kind"))
                 || ((Number) entry.get("mark")).longValue() < firstMark
+                || ((Number) entry.get("mark")).longValue() >= endMark
                 || entry.containsKey(Ledger.ACKNOWLEDGED)) {
             return;
         }

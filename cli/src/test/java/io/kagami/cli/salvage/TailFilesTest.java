@@ -21,7 +21,8 @@ class TailFilesTest {
                         partition,
                         "salvaged",
                         Map.of("broker", node, "path", path)),
-                1);
+                1,
+                2);
     }
 
     @Test

@@ -55,8 +55,8 @@ public interface PushCalls {
             return stopId * MARKS_PER_STOP;
         }
 
-        /** @param hash of a file's first batch, because the source can use an offset twice */
-        public long mark(int hash) {
+        /** @param hash of a file's last batch, because the source can use an offset twice */
+        public static long mark(long stopId, int hash) {
             return firstMark(stopId) + Math.floorMod(hash, MARKS_PER_STOP);
         }
     }

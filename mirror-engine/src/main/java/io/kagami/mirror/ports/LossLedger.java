@@ -39,6 +39,18 @@ public interface LossLedger {
     /** The {@link LedgerEntry#isDefect defects} of these topics that are neither acknowledged nor withdrawn. */
     CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds, Wait wait);
 
+    /** Selects a partition's entries with a mark in [firstMark, endMark). */
+    record SalvageQuery(Uuid topicId, int partition, long firstMark, long endMark, long offset) {}
+
+    /**
+     * The {@code TAIL_SALVAGED} and {@code TARGET_SALVAGED} entries that cover the offset, and the first one above it, acknowledged or not. There
+     * are none before format version 9.
+     */
+    CompletionStage<List<LedgerEntry>> salvages(SalvageQuery query);
+
+    /** Counts the unacknowledged entries that match. It reads the whole ledger. */
+    CompletionStage<Long> countUnacknowledged(Predicate<LedgerEntry> which);
+
     /** Damage that a replica has not repaired, and unacknowledged losses by damage, by topic. The internal topics share the empty name. */
     CompletionStage<Map<String, List<Notice>>> damage(Wait wait);
 

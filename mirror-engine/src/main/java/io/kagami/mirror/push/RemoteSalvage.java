@@ -18,22 +18,30 @@ import java.util.concurrent.atomic.AtomicReference;
 
 /** Saves committed batches that only the other cluster has in salvage files. It needs only the right to read there. */
 record RemoteSalvage(PushContext context, MirrorPartition id) {
-    /** Saves what one fetch returns of a stopped partition's tail. On the mirror's loop. */
+    /** Saves what one fetch returns of a stopped partition's tail, or skips what an earlier file has. On the mirror's loop. */
     CompletableFuture<SalvageStep> tail(TailRange range) {
         LogComparer.Pair pair =
                 new LogComparer.Pair(id, range.sourceTopicId(), TargetSurvey.unrelatedRules(range.toOffset()));
-        AtomicReference<SalvageStep> kept = new AtomicReference<>();
+        EarlierSalvage earlier = new EarlierSalvage(context, pair, range.stopId());
         return context.client()
                 .metadata(id.topic())
-                .thenCompose(leaders -> context.comparer()
-                        .step(pair, range.fromOffset(), range.toOffset(), LogComparer.FETCH_BYTES, lacking -> {
-                            List<BatchView> batches = lacking.stream()
-                                    .filter(batch -> isInTail(batch, range))
-                                    .toList();
-                            return batches.isEmpty()
-                                    ? completedFuture(null)
-                                    : keepTail(batches, range).thenAccept(kept::set);
-                        }))
+                .thenCompose(leaders -> earlier.next(range.fromOffset(), range.toOffset()))
+                .thenCompose(span -> span.files().isEmpty()
+                        ? saveTail(earlier, range, span.endOffset())
+                        : completedFuture(new SalvageStep(span.endOffset(), 0, range.commonOffset())));
+    }
+
+    private CompletableFuture<SalvageStep> saveTail(EarlierSalvage earlier, TailRange range, long to) {
+        AtomicReference<SalvageStep> kept = new AtomicReference<>();
+        return context.comparer()
+                .step(earlier.pair(), range.fromOffset(), to, LogComparer.FETCH_BYTES, lacking -> {
+                    List<BatchView> batches = lacking.stream()
+                            .filter(batch -> isInTail(batch, range))
+                            .toList();
+                    return batches.isEmpty()
+                            ? completedFuture(null)
+                            : keepTail(batches, range, earlier).thenAccept(kept::set);
+                })
                 .thenApply(result -> kept.get() != null
                         ? kept.get()
                         : new SalvageStep(result.nextOffset(), 0, range.commonOffset()));
@@ -47,19 +55,13 @@ record RemoteSalvage(PushContext context, MirrorPartition id) {
                                 open.producerId() == batch.producerId() && open.firstOffset() <= batch.baseOffset());
     }
 
-    /** If the step is a repeat, the ledger returns the first attempt's entry. Continuing from its end keeps the ledger's files from overlapping. */
-    private CompletionStage<SalvageStep> keepTail(List<BatchView> batches, TailRange range) {
+    private CompletionStage<SalvageStep> keepTail(List<BatchView> batches, TailRange range, EarlierSalvage earlier) {
         return keep(
                         batches,
                         LedgerEntry.Kind.TAIL_SALVAGED,
-                        range.mark(batches.get(0).bytes().hashCode()),
+                        earlier.mark(batches.get(batches.size() - 1)),
                         "saved committed records that the source has and this cluster lacks")
-                .thenApply(entry -> new SalvageStep(
-                        entry.lastOffset() + 1,
-                        records(batches.stream()
-                                .filter(batch -> batch.lastOffset() <= entry.lastOffset())
-                                .toList()),
-                        range.commonOffset()));
+                .thenApply(entry -> new SalvageStep(entry.lastOffset() + 1, records(batches), range.commonOffset()));
     }
 
     static long records(List<BatchView> batches) {

@@ -6,6 +6,7 @@ import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
 import io.kagami.mirror.core.push.PushProgress;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.peer.PushCalls.BackupStep;
 import io.kagami.mirror.peer.PushCalls.HistoryStep;
@@ -25,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import org.apache.kafka.common.Uuid;
 
 /** Finds how a partition of the target relates to this cluster's before a push, and salvages what only the target has. Used on the mirror's loop only. */
@@ -225,50 +227,86 @@ final class TargetSurvey {
         return history().thenCompose(history -> {
             long shared = history.known().confirmedOffset();
             long historyEnd = Math.min(shared, context.log(id).view().startOffset());
-            String what = from < historyEnd
-                    ? "the target's records below this cluster's log start offset"
-                    : "the target's records that this cluster does not have at these offsets";
-            AtomicLong records = new AtomicLong();
-            AtomicLong backedUp = new AtomicLong();
-            CompletableFuture<Result> step = context.comparer()
-                    .step(
-                            pair(history, shared),
-                            from,
-                            from < historyEnd ? historyEnd : log.endOffset(),
-                            LogComparer.FETCH_BYTES,
-                            batches -> {
-                                List<BatchView> again =
-                                        batches.stream().filter(saved).toList();
-                                List<BatchView> unsaved =
-                                        batches.stream().filter(saved.negate()).toList();
-                                backedUp.set(RemoteSalvage.records(again));
-                                records.set(RemoteSalvage.records(unsaved));
-                                return keep(
-                                                again,
-                                                LedgerEntry.Kind.TAIL_BACKUP,
-                                                "a second copy of the target's TAIL_SALVAGED records")
-                                        .thenAcceptBoth(
-                                                keep(unsaved, LedgerEntry.Kind.TARGET_SALVAGED, what),
-                                                (backup, salvaged) -> {});
-                            });
-            return step.thenApply(result -> new BackupStep(
-                    new SalvageStep(
-                            result.nextOffset(),
-                            records.get(),
-                            result.difference() == null
-                                    ? shared
-                                    : Math.min(shared, RecordComparison.offsetOf(result.difference()))),
-                    backedUp.get()));
+            long stopId = context.mirror()
+                    .cluster()
+                    .topic(id.topic())
+                    .orElseThrow(() -> new Halt(StatusCode.SUPERSEDED.of()))
+                    .desiredIndex();
+            EarlierSalvage earlier = new EarlierSalvage(context, pair(history, shared), stopId);
+            return from < historyEnd
+                    ? save(earlier, from, historyEnd, true, saved)
+                    : earlier.next(from, log.endOffset())
+                            .thenCompose(span -> save(
+                                    earlier,
+                                    from,
+                                    span.endOffset(),
+                                    false,
+                                    span.files().stream().allMatch(this::isOwnAttempt) ? saved : batch -> true));
         });
     }
 
+    /** A repeat on the same node needs no backup. It writes the same file again, or one that shares that file's journal. */
+    private boolean isOwnAttempt(LedgerEntry file) {
+        return file.kind() == LedgerEntry.Kind.TARGET_SALVAGED
+                && file.salvaged().broker() == context.mirror().leadership().leader(id);
+    }
+
+    /** @param expired whether the range is history that this cluster has deleted */
+    private CompletableFuture<BackupStep> save(
+            EarlierSalvage earlier, long from, long to, boolean expired, Predicate<BatchView> saved) {
+        long shared = earlier.pair().rules().sharedOffset();
+        String what = expired
+                ? "the target's records below this cluster's log start offset"
+                : "the target's records that this cluster does not have at these offsets";
+        ToLongFunction<BatchView> mark = marks(earlier, expired);
+        AtomicLong records = new AtomicLong();
+        AtomicLong backedUp = new AtomicLong();
+        AtomicLong savedEnd = new AtomicLong();
+        CompletableFuture<Result> step = context.comparer()
+                .step(earlier.pair(), from, to, LogComparer.FETCH_BYTES, batches -> {
+                    List<BatchView> again = batches.stream().filter(saved).toList();
+                    List<BatchView> unsaved =
+                            batches.stream().filter(saved.negate()).toList();
+                    backedUp.set(RemoteSalvage.records(again));
+                    records.set(RemoteSalvage.records(unsaved));
+                    if (!expired && !batches.isEmpty()) {
+                        // The range can end within a batch if the target has used an earlier file's offsets again.
+                        savedEnd.set(batches.get(batches.size() - 1).lastOffset() + 1);
+                    }
+                    return keep(
+                                    again,
+                                    LedgerEntry.Kind.TAIL_BACKUP,
+                                    mark,
+                                    "a second copy of the target's salvaged records")
+                            .thenAcceptBoth(
+                                    keep(unsaved, LedgerEntry.Kind.TARGET_SALVAGED, mark, what),
+                                    (backup, salvaged) -> {});
+                });
+        return step.thenApply(result -> new BackupStep(
+                new SalvageStep(
+                        Math.max(result.nextOffset(), savedEnd.get()),
+                        records.get(),
+                        result.difference() == null
+                                ? shared
+                                : Math.min(shared, RecordComparison.offsetOf(result.difference()))),
+                backedUp.get()));
+    }
+
+    /** Derives an entry's mark from its file's last batch. Expired history gets a negative one, because it is in no stop's tail. */
+    private ToLongFunction<BatchView> marks(EarlierSalvage earlier, boolean expired) {
+        if (!context.mirror().cluster().hasFormat9()) {
+            return last -> target.topicId().getLeastSignificantBits() ^ last.lastOffset();
+        }
+        return expired ? last -> earlier.mark(last) | Long.MIN_VALUE : earlier::mark;
+    }
+
     /** On a reader thread. */
-    private CompletionStage<LedgerEntry> keep(List<BatchView> batches, LedgerEntry.Kind kind, String what) {
+    private CompletionStage<LedgerEntry> keep(
+            List<BatchView> batches, LedgerEntry.Kind kind, ToLongFunction<BatchView> marks, String what) {
         if (batches.isEmpty()) {
             return completedFuture(null);
         }
-        long mark = target.topicId().getLeastSignificantBits()
-                ^ batches.get(batches.size() - 1).lastOffset();
+        long mark = marks.applyAsLong(batches.get(batches.size() - 1));
         return new RemoteSalvage(context, id)
                 .keep(batches, kind, mark, "saved " + what + ", before its topic is recreated");
     }

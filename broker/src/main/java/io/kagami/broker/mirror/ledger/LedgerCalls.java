@@ -1,6 +1,7 @@
 package io.kagami.broker.mirror.ledger;
 
 import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.mirror.ports.LossLedger.SalvageQuery;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,9 @@ public interface LedgerCalls {
 
     /** See {@link io.kagami.mirror.ports.LossLedger#defects}. */
     CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds);
+
+    /** See {@link io.kagami.mirror.ports.LossLedger#salvages}. Requires format version 9. */
+    CompletionStage<List<LedgerEntry>> salvages(SalvageQuery query);
 
     /** Takes the JSON of receipts by identity, and completes with the identities that already had another one. */
     CompletionStage<Set<String>> addReceipts(Map<String, String> receipts);

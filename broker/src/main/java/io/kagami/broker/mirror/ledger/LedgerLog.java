@@ -26,6 +26,7 @@ import io.kagami.log.StorageFault;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.LossLedger.SalvageQuery;
 import io.kagami.protocol.MirrorMessages.LedgerEntryState;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.nio.charset.StandardCharsets;
@@ -128,6 +129,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         private volatile Acknowledgements acknowledgements = new Acknowledgements();
         private volatile OpenLosses losses = new OpenLosses();
         private volatile DefectIndex defects = new DefectIndex(this::isAcknowledged);
+        private volatile SalvageIndex salvages = new SalvageIndex();
         private Map<Counted, Long> counts = new HashMap<>();
         /** The entries that have expired in this tenure, which the counters still include. */
         private final Map<Counted, Long> expired = new HashMap<>();
@@ -145,6 +147,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
 
         @Override
         public void clear() {
+            salvages = new SalvageIndex();
             losses = new OpenLosses();
             defects = new DefectIndex(this::isAcknowledged);
             acknowledgements = new Acknowledgements();
@@ -188,6 +191,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
                         new Subject(entry.mirror(), entry.kind().name()));
                 counts.merge(new Counted(entry.mirror(), entry.kind()), 1L, Long::sum);
                 losses.add(added.entryIdOrNull(), entry);
+                salvages.add(entry);
                 if (entry.isDefect()) {
                     defects.add(added.entryIdOrNull(), entry);
                 }
@@ -197,6 +201,7 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
         private void expire(String identity, LedgerEntry entry) {
             Uuid id = offsets.remove(hash(identity)).entryIdOrNull();
             defects.remove(id, entry.topicId(), entry.partition());
+            salvages.remove(entry);
             acknowledgements.onWithdrawn(id);
             Counted counted = new Counted(entry.mirror(), entry.kind());
             counts.computeIfPresent(counted, (same, number) -> number == 1 ? null : number - 1);
@@ -392,6 +397,12 @@ final class LedgerLog implements LedgerCalls, AutoCloseable {
     @Override
     public CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds) {
         return loaded().thenApply(shard -> shard.contents().defects.open(topicIds));
+    }
+
+    /** It waits for the pending writes, which can include the last entry of the partition's former leader. */
+    @Override
+    public CompletionStage<List<LedgerEntry>> salvages(SalvageQuery query) {
+        return shards.get(0).submit(adds -> adds.index).thenApply(index -> index.salvages.find(query));
     }
 
     /** Empty unless this broker leads the ledger. It also releases the memory of deleted topics. */

@@ -4,6 +4,7 @@ import io.kagami.broker.check.NodeCheck;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.cluster.InternalTopic;
 import io.kagami.broker.core.mirror.IncidentEntries;
+import io.kagami.broker.core.mirror.LedgerIds;
 import io.kagami.broker.core.mirror.LedgerJson;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Counts;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Page;
@@ -182,6 +183,38 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     @Override
     public CompletionStage<List<LedgerEntry>> defects(List<Uuid> topicIds, Wait wait) {
         return await(wait, readIndex(ledger -> ledger.defects(topicIds)));
+    }
+
+    @Override
+    public CompletionStage<List<LedgerEntry>> salvages(SalvageQuery query) {
+        return cluster.image().brokers().hasFormat9()
+                ? readIndex(ledger -> ledger.salvages(query))
+                : CompletableFuture.completedFuture(List.of());
+    }
+
+    @Override
+    public CompletionStage<Long> countUnacknowledged(Predicate<LedgerEntry> which) {
+        return countUnacknowledged(which, 0, 0);
+    }
+
+    private CompletionStage<Long> countUnacknowledged(Predicate<LedgerEntry> which, long fromOffset, long counted) {
+        if (fromOffset < 0) {
+            return CompletableFuture.completedFuture(counted);
+        }
+        return read(fromOffset, false)
+                .thenComposeAsync(
+                        page -> {
+                            List<Uuid> ids = page.lines().stream()
+                                    .filter(line -> which.test(LedgerJson.readEntry(line.text())))
+                                    .map(line -> LedgerIds.hash(line.text()))
+                                    .toList();
+                            return states(ids)
+                                    .thenApply(states -> states.stream()
+                                            .filter(state -> state.acknowledgedAtMs() < 0)
+                                            .count())
+                                    .thenCompose(open -> countUnacknowledged(which, page.nextOffset(), counted + open));
+                        },
+                        Tasks.blocking("ledger-read"));
     }
 
     /** An earlier release does not know these calls. */

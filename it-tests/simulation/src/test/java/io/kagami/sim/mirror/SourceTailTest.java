@@ -371,19 +371,23 @@ class SourceTailTest {
         });
     }
 
+    private void salvageUntilKilled() {
+        mirror();
+        failOver();
+        write(0, 2);
+        StopKiller killer = new StopKiller(world.world, Node::kill);
+        killer.aim("salvage:after-ledger", StopKiller.Victim.LEADER, 0);
+        world.operator.async(() -> world.operator.salvage("t0"));
+        world.await("the kill", () -> !killer.isAimed());
+        write(0, 1);
+        world.restartAll();
+        world.run(5_000);
+    }
+
     @Test
     void aStepWhoseProgressIsLostAddsNoOverlappingFile() {
         simulate(1, () -> {
-            mirror();
-            failOver();
-            write(0, 2);
-            StopKiller killer = new StopKiller(world.world, Node::kill);
-            killer.aim("salvage:after-ledger", StopKiller.Victim.LEADER, 0);
-            world.operator.async(() -> world.operator.salvage("t0"));
-            world.await("the kill", () -> !killer.isAimed());
-            write(0, 1);
-            world.restartAll();
-            world.run(5_000);
+            salvageUntilKilled();
 
             ok(world.operator.salvage("t0"));
             assertThat(saved(0)).containsExactly(5L, 6L, 7L);
@@ -436,6 +440,96 @@ class SourceTailTest {
                     .extracting(LedgerEntry::kind)
                     .containsExactly(LedgerEntry.Kind.TAIL_BACKUP);
             assertThat(world.operator.status("t0", 0).sourceOffset()).isEqualTo(-1);
+        });
+    }
+
+    /** The source gets a record after the first file, so the push refuses to delete its topic. */
+    private void failPushAfterSaving() {
+        int entries = world.operator.ledger().size();
+        world.source.links().forEach(link -> link.delay(100, 0));
+        var push = world.operator.async(() -> world.operator.push("t0", Permit.RECREATE));
+        world.await("the file", () -> world.operator.ledger().size() > entries);
+        write(0, 1);
+        world.await("the push's end", push::isDone);
+        assertThat(Operator.errorOf(push.join())).isNotZero();
+    }
+
+    private void changeLeader() {
+        world.failOver("t0", 0);
+        world.restartAll();
+        world.run(10_000);
+    }
+
+    @Test
+    void aSalvageAfterAFailedPushListsItsFileAndSavesOnlyTheRest() {
+        simulate(3, () -> {
+            mirror();
+            failOver();
+            write(0, 3);
+            failPushAfterSaving();
+            changeLeader();
+
+            assertThat((List<?>) salvageByCli().get("files")).hasSize(2);
+            assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 0)).containsExactly(5L, 6L, 7L);
+            assertThat(saved(0)).containsExactly(8L);
+            assertTail(0);
+        });
+    }
+
+    @Test
+    void aPushThatIsRepeatedOnAnotherLeaderOnlyBacksUpTheFirstFile() {
+        simulate(3, () -> {
+            mirror();
+            failOver();
+            write(0, 3);
+            failPushAfterSaving();
+            changeLeader();
+
+            ok(world.operator.push("t0", Permit.RECREATE));
+            assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 0)).containsExactly(5L, 6L, 7L, 8L);
+            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0)).containsExactly(5L, 6L, 7L);
+        });
+    }
+
+    @Test
+    void aFailedPushHidesNoOtherRecordsAtItsOffsets() {
+        simulate(1, () -> {
+            mirror();
+            failOver();
+            write(0, 3);
+            failPushAfterSaving();
+            log(0).crash(4);
+            write(0, 4);
+
+            ok(world.operator.salvage("t0"));
+            assertThat(saved(0)).containsExactly(5L, 6L, 7L, 8L);
+        });
+    }
+
+    @Test
+    void aPushOnlyBacksUpAFileWhoseProgressWasLost() {
+        simulate(1, () -> {
+            salvageUntilKilled();
+
+            ok(world.operator.push("t0", Permit.RECREATE));
+            assertThat(saved(LedgerEntry.Kind.TAIL_BACKUP, 0))
+                    .containsExactly(5L, 6L)
+                    .isEqualTo(saved(0));
+            assertThat(saved(LedgerEntry.Kind.TARGET_SALVAGED, 0)).containsExactly(7L);
+        });
+    }
+
+    @Test
+    void aPushWarnsOnlyOfItsOwnTopicsFiles() {
+        simulate(1, () -> {
+            world.source.create("t1", 1);
+            mirror();
+            failOver();
+            write(0, 1);
+            ok(world.operator.push("t0", Permit.RECREATE));
+
+            assertThat(codes(ok(world.operator.push("t1")).notices())).doesNotContain(StatusCode.PUSH_SALVAGED_EARLIER);
+            assertThat(codes(ok(world.operator.push("t0")).notices())).contains(StatusCode.PUSH_SALVAGED_EARLIER);
         });
     }
 

@@ -377,7 +377,12 @@ final class PushWorld extends TargetWorld {
         mirror.await("the copy back", () -> IntStream.range(0, PARTITIONS)
                 .allMatch(partition -> simulated.nodes().stream().allMatch(node -> isMirrored(node, partition))));
         require(
-                mirror.ledger().stream().allMatch(entry -> entry.kind() == LedgerEntry.Kind.TARGET_SALVAGED),
+                mirror.ledger().stream()
+                        .allMatch(entry -> entry.kind() == LedgerEntry.Kind.TARGET_SALVAGED
+                                || (entry.kind() == LedgerEntry.Kind.TAIL_BACKUP
+                                        && salvaged(entry.partition())
+                                                .keySet()
+                                                .containsAll(List.of(entry.firstOffset(), entry.lastOffset())))),
                 () -> "The ledger has " + mirror.ledger());
         groupOffsets.forEach((partition, offset) ->
                 mirror.await("the group's offset", () -> mirror.committed(GROUP, TOPIC, partition) == offset));

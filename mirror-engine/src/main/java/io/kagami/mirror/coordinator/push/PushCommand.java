@@ -24,7 +24,9 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Runs one operation that starts or ends pushes. Its topics are names, which the receiving broker has authorized. Used on the mirror's loop only. */
@@ -85,11 +87,9 @@ final class PushCommand implements Runnable {
             return completedFuture(null);
         }
         return peers.flow()
-                .retry(operation.isResumed() ? PushPeers.RETRY_MS : 0, () -> mirror.ledger()
-                        .refreshCount(mirror.name()))
-                .handle((refreshed, failure) -> {
-                    Long files = mirror.ledger().countAll(mirror.name()).get(LedgerEntry.Kind.TARGET_SALVAGED.name());
-                    if (files != null) {
+                .retry(operation.isResumed() ? PushPeers.RETRY_MS : 0, this::countSalvageFiles)
+                .handle((files, failure) -> {
+                    if (failure == null && files > 0) {
                         operation.warn(
                                 StatusCode.PUSH_SALVAGED_EARLIER.of(files).with("mirror", mirror.name()));
                     } else if (failure != null) {
@@ -98,6 +98,21 @@ final class PushCommand implements Runnable {
                     }
                     return null;
                 });
+    }
+
+    /** The mirror's count spares most pushes the reading of the ledger. */
+    private CompletionStage<Long> countSalvageFiles() {
+        LedgerEntry.Kind kind = LedgerEntry.Kind.TARGET_SALVAGED;
+        Set<String> topics = Set.copyOf(request.topics());
+        return mirror.ledger()
+                .refreshCount(mirror.name())
+                .thenCompose(
+                        refreshed -> mirror.ledger().countAll(mirror.name()).containsKey(kind.name())
+                                ? mirror.ledger()
+                                        .countUnacknowledged(entry -> entry.kind() == kind
+                                                && entry.mirror().equals(mirror.name())
+                                                && topics.contains(entry.topic()))
+                                : completedFuture(0L));
     }
 
     private boolean ends() {

@@ -57,9 +57,9 @@ public record LedgerEntry(
         DAMAGED,
         /** The source deleted records of a compacted topic, or that a group may not have read. The mark is the end offset, or its complement if the salvage failed. */
         UNREAD_DELETED,
-        /** Records that only the source of a stopped topic has. The mark identifies the stop and the first batch. */
+        /** Records that only the source of a stopped topic has. The mark identifies the stop and the last batch. */
         TAIL_SALVAGED,
-        /** A second copy of {@code TAIL_SALVAGED} records, saved before a push recreated their topic. */
+        /** A second copy of {@code TAIL_SALVAGED} or {@code TARGET_SALVAGED} records, saved before a push recreated their topic. */
         TAIL_BACKUP,
         /** Records that only the target of a push had, saved before its topic was recreated. */
         TARGET_SALVAGED
