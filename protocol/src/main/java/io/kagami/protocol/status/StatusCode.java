@@ -595,7 +595,7 @@ public enum StatusCode {
             Remedy.READ_LEDGER),
     PUSH_SALVAGED("what only the target had is in salvage files (records: {records})", Remedy.READ_LEDGER),
     PUSH_BACKED_UP(
-            "the tail that was already saved has a second copy in TAIL_BACKUP files (records: {records}); append it only from its TAIL_SALVAGED files",
+            "the tail that was already saved has a second copy in TAIL_BACKUP files (records: {records}); append it only from its TAIL_SALVAGED or TARGET_SALVAGED files",
             Remedy.READ_LEDGER),
     PUSH_ADDS_PARTITIONS("the target's topic grows from {target} to {partitions} partitions"),
     PUSH_BACKLOG("offsets to push: {offsets}, with about {megabytes} MB"),
