@@ -44,6 +44,7 @@ import io.kagami.log.LogDirectories;
 import io.kagami.log.ProducerMemory;
 import io.kagami.log.disk.Disk;
 import io.kagami.log.disk.FileDisk;
+import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.BuildInfo;
 import io.kagami.protocol.platform.Platform;
 import io.kagami.protocol.platform.SystemPlatform;
@@ -278,7 +279,7 @@ public final class Broker implements AutoCloseable {
         disks.connect(runningMirrors.calls());
         apis.set(wired.clients());
         network.serve(
-                wired.controller()::handle, () -> cluster.image().brokers().hasFormat8());
+                wired.controller()::handle, () -> cluster.image().brokers().supports(Feature.FORMAT_8));
         bound.writePorts();
         health.notReady("waiting to be unfenced by the controller quorum");
         member.serve(partitions, diskWatch::requiresFencing);

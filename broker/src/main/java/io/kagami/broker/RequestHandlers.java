@@ -66,6 +66,7 @@ import io.kagami.log.disk.DiskWatch;
 import io.kagami.log.disk.FileDisk;
 import io.kagami.log.disk.WatchedDisk;
 import io.kagami.mirror.config.admission.ConfigAdmission;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.protocol.platform.Platform;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -166,7 +167,7 @@ final class RequestHandlers {
         MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
         storage.files().addKeyFile(credentials, cluster, config.metadataDir());
         ConfigAdmission admission =
-                new ConfigAdmission(credentials, () -> cluster.image().brokers().hasFormat8());
+                new ConfigAdmission(credentials, () -> cluster.image().brokers().supports(Feature.FORMAT_8));
         ShardContext shards =
                 new ShardContext(cluster, partitions, calls, node.clocks().wall());
         MetadataOptions metadataOptions = metadataOptions();
@@ -288,7 +289,7 @@ final class RequestHandlers {
         Handler versions =
                 new ApiVersionsHandler(() -> cluster.image().clusterId(), config.nodeId(), () -> cluster.image()
                         .brokers()
-                        .hasFormat8());
+                        .supports(Feature.FORMAT_8));
         return (request, session) -> versions.handle(request, session)
                 .thenApply(response -> node.network().recognizePeer(request, session, response));
     }

@@ -9,6 +9,7 @@ import io.kagami.broker.core.cluster.StoredGroupConfigs;
 import io.kagami.broker.core.group.ConsumerLimits.Span;
 import io.kagami.broker.core.group.GroupKey;
 import io.kagami.broker.core.group.GroupSettings;
+import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -118,7 +119,7 @@ public final class GroupConfigs {
             refusal = problem(ConfigEdits.after(own(group), changes));
         }
         if (refusal == null
-                && !cluster.image().brokers().hasFormat8()
+                && !cluster.image().brokers().supports(Feature.GROUP_PROTOCOLS)
                 && changes.keySet().stream().anyMatch(key -> !key.startsWith("consumer."))) {
             refusal = invalid("The configs of share groups and streams groups need all nodes to be upgraded.");
         }

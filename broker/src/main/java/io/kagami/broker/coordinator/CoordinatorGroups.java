@@ -6,9 +6,9 @@ import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.OffsetMoves;
 import io.kagami.broker.core.group.OffsetRetention;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Retention;
@@ -69,22 +69,23 @@ public final class CoordinatorGroups {
                                 : failure));
     }
 
-    public CompletionStage<Standing> standing(int shardId, String group, Collection<At> partitions) {
+    public CompletionStage<Standing> standing(int shardId, String group, Collection<PartitionName> partitions) {
         return on(shardId, host -> host.read(Standing.class, shard -> standing(shard, group, partitions)));
     }
 
-    private static Standing standing(GroupShard shard, String group, Collection<At> partitions) {
-        Standing all = ofTopics(shard, group, partitions.stream().map(At::topic).collect(Collectors.toSet()));
+    private static Standing standing(GroupShard shard, String group, Collection<PartitionName> partitions) {
+        Standing all = ofTopics(
+                shard, group, partitions.stream().map(PartitionName::topic).collect(Collectors.toSet()));
         all.offsets().keySet().retainAll(new HashSet<>(partitions));
         return all;
     }
 
     private static Standing ofTopics(GroupShard shard, String group, Set<String> topics) {
-        Map<At, Committed> offsets = new HashMap<>();
+        Map<PartitionName, Committed> offsets = new HashMap<>();
         shard.committedBy(group, topics).forEach(row -> {
             Commit commit = row.value();
             if (commit.offset() >= 0) {
-                offsets.put(new At(row.topic(), row.partition()), toCommitted(commit));
+                offsets.put(new PartitionName(row.topic(), row.partition()), toCommitted(commit));
             }
         });
         return new Standing(shard.subscribed(group, topics), offsets);
@@ -120,14 +121,15 @@ public final class CoordinatorGroups {
         return new Standings(groups);
     }
 
-    private static Set<At> beforeStop(GroupShard shard, String group, Set<String> topics, ClusterImage image) {
-        Set<At> partitions = new HashSet<>();
+    private static Set<PartitionName> beforeStop(
+            GroupShard shard, String group, Set<String> topics, ClusterImage image) {
+        Set<PartitionName> partitions = new HashSet<>();
         shard.committedBy(group, topics).forEach(row -> {
             TopicImage topic = image.topics().get(row.topic());
             if (row.partition() < topic.partitions()
                     && row.value().commitTimestampMs()
                             <= topic.partition(row.partition()).mirroring().releasedAtMs()) {
-                partitions.add(new At(row.topic(), row.partition()));
+                partitions.add(new PartitionName(row.topic(), row.partition()));
             }
         });
         return partitions;
@@ -165,8 +167,8 @@ public final class CoordinatorGroups {
     }
 
     /** @param current is tested on the shard's loop, right before the commit; a change that it rejects is left out */
-    public CompletionStage<Set<At>> commit(
-            int shardId, String group, Map<At, Change> changes, BiPredicate<At, Change> current) {
+    public CompletionStage<Set<PartitionName>> commit(
+            int shardId, String group, Map<PartitionName, Change> changes, BiPredicate<PartitionName, Change> current) {
         return on(
                         shardId,
                         host -> host.change(
@@ -180,7 +182,10 @@ public final class CoordinatorGroups {
 
     /** No generation, no member, no end of its own: as a tool commits. */
     private static OffsetCommitRequestData request(
-            String group, Map<At, Change> changes, BiPredicate<At, Change> current, Standing now) {
+            String group,
+            Map<PartitionName, Change> changes,
+            BiPredicate<PartitionName, Change> current,
+            Standing now) {
         Map<String, OffsetCommitRequestTopic> topics = new TreeMap<>();
         changes.forEach((at, change) -> {
             if (!change.appliesTo(now, at) || !current.test(at, change)) {
@@ -211,8 +216,8 @@ public final class CoordinatorGroups {
                 : "";
     }
 
-    private static Set<At> applied(String group, OffsetCommitResponseData reply) {
-        Set<At> applied = new HashSet<>();
+    private static Set<PartitionName> applied(String group, OffsetCommitResponseData reply) {
+        Set<PartitionName> applied = new HashSet<>();
         reply.topics().forEach(topic -> topic.partitions().forEach(row -> {
             Errors error = Errors.forCode(row.errorCode());
             if (error != Errors.NONE) {
@@ -221,14 +226,14 @@ public final class CoordinatorGroups {
                         "the offset of group " + Printable.of(group) + " for " + topic.name() + "-"
                                 + row.partitionIndex() + " was not stored: " + error.name() + hint(error));
             }
-            applied.add(new At(topic.name(), row.partitionIndex()));
+            applied.add(new PartitionName(topic.name(), row.partitionIndex()));
         }));
         return applied;
     }
 
     /** As {@link #commit}. */
-    public CompletionStage<Set<At>> delete(
-            int shardId, String group, Map<At, Change> changes, BiPredicate<At, Change> current) {
+    public CompletionStage<Set<PartitionName>> delete(
+            int shardId, String group, Map<PartitionName, Change> changes, BiPredicate<PartitionName, Change> current) {
         return on(
                         shardId,
                         host -> host.change(
@@ -242,9 +247,9 @@ public final class CoordinatorGroups {
 
     /** As {@link #delete}, for the offsets whose retention has passed. */
     public CompletionStage<Void> expire(
-            int shardId, String group, Map<At, Change> changes, BiPredicate<At, Change> current) {
+            int shardId, String group, Map<PartitionName, Change> changes, BiPredicate<PartitionName, Change> current) {
         OffsetRetention released = (same, topic, partition) -> {
-            At at = new At(topic, partition);
+            PartitionName at = new PartitionName(topic, partition);
             return changes.containsKey(at) && current.test(at, changes.get(at))
                     ? OffsetRetention.NO_DELAY
                     : OffsetRetention.NOT_STARTED;
@@ -262,7 +267,10 @@ public final class CoordinatorGroups {
     }
 
     private static OffsetDeleteRequestData deletion(
-            String group, Map<At, Change> changes, BiPredicate<At, Change> current, Standing now) {
+            String group,
+            Map<PartitionName, Change> changes,
+            BiPredicate<PartitionName, Change> current,
+            Standing now) {
         Map<String, OffsetDeleteRequestTopic> topics = new TreeMap<>();
         changes.forEach((at, change) -> {
             if (change.appliesTo(now, at) && current.test(at, change)) {
@@ -283,17 +291,17 @@ public final class CoordinatorGroups {
         }
     }
 
-    private static Set<At> deleted(OffsetDeleteResponseData reply) {
+    private static Set<PartitionName> deleted(OffsetDeleteResponseData reply) {
         requireSuccess(reply);
         return reply.topics().stream()
                 .flatMap(topic -> topic.partitions().stream()
                         .filter(row -> row.errorCode() == 0)
-                        .map(row -> new At(topic.name(), row.partitionIndex())))
+                        .map(row -> new PartitionName(topic.name(), row.partitionIndex())))
                 .collect(Collectors.toSet());
     }
 
     /** The result is durable after a {@link #flush}. */
-    public CompletionStage<List<Rewound>> rewind(int shardId, At at, long toOffset, int leaderEpoch) {
+    public CompletionStage<List<Rewound>> rewind(int shardId, PartitionName at, long toOffset, int leaderEpoch) {
         OffsetMoves back = OffsetMoves.back(at.topic(), at.partition(), toOffset, leaderEpoch);
         return on(shardId, host -> moveAll(host, back, new ArrayList<>()));
     }

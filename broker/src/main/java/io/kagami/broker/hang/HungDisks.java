@@ -3,6 +3,7 @@ package io.kagami.broker.hang;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.peer.ControllerChannel;
 import io.kagami.broker.peer.ControllerChannel.Kind;
+import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.platform.Platform;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -18,7 +19,7 @@ public interface HungDisks {
         HangReports reports = new HangReports(
                 cluster.nodeId(),
                 cluster::quorum,
-                () -> cluster.applied().brokers().tracksDamage(),
+                () -> cluster.applied().brokers().supports(Feature.REPLICA_LOSS),
                 (address, message) -> channel.send(address, Kind.HUNG_DISKS, message),
                 () -> TimeUnit.NANOSECONDS.toMillis(Platform.nanoTime()));
         channel.receive(Kind.HUNG_DISKS, reports::receive);

@@ -37,6 +37,7 @@ import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.broker.scrub.ClusterScrub;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.admission.ConfigAdmission;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.peer.CoordinatorCalls;
@@ -185,7 +186,7 @@ public final class BrokerMirrors implements AutoCloseable {
      * a restart would lose. Fails during a rolling upgrade, because an earlier release cannot load a ledger with such an entry.
      */
     public CompletionStage<Void> onLoss(Repairs.Damage lost) {
-        if (!cluster.image().brokers().hasFormat8()) {
+        if (!cluster.image().brokers().supports(Feature.FORMAT_8)) {
             return CompletableFuture.failedFuture(new Refused(
                     Errors.UNSUPPORTED_VERSION.code(), "the ledger records lost ranges once all nodes are upgraded"));
         }

@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.log.LogOptions;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.cut.CutHold;
 import java.util.List;
 import java.util.Map;
@@ -63,7 +64,7 @@ public final class CleaningGate {
         // A coordinator of an earlier release keeps no cut, and would never send the holds.
         if (mirror == null
                 || !MirrorConfig.keepsCut(mirror.configs())
-                || !image.brokers().hasFormat8()) {
+                || !image.brokers().supports(Feature.FAILOVER_OPTIONS)) {
             return CutHold.NONE;
         }
         Map<Uuid, List<CutHold>> byTopic = holds.get(mirror.name());

@@ -8,6 +8,7 @@ import io.kagami.broker.core.cluster.ReplicationChange;
 import io.kagami.broker.core.cluster.ReplicationChange.BrokerFenced;
 import io.kagami.broker.core.replication.Balancing;
 import io.kagami.broker.core.replication.BrokerSessions;
+import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.Causes;
 import io.kagami.raft.Quorum;
 import java.util.concurrent.CompletableFuture;
@@ -88,7 +89,7 @@ final class Controller {
                     .ifPresent(this::propose);
             Balancing.growReplicas(image, Topic.TRANSACTION_STATE_TOPIC_NAME, config.transactionsReplicationFactor())
                     .ifPresent(this::propose);
-            if (image.brokers().mirrorsReplicate()) {
+            if (image.brokers().supports(Feature.REPLICATED_MIRRORS)) {
                 Stream.of(OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER)
                         .forEach(name -> Balancing.growReplicas(image, name, config.mirrorStateReplicationFactor())
                                 .ifPresent(this::propose));

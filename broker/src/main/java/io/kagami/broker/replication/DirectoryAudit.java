@@ -14,6 +14,7 @@ import io.kagami.log.LogName;
 import io.kagami.log.PartitionLog;
 import io.kagami.log.disk.FileCheck;
 import io.kagami.log.disk.FileReason;
+import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.platform.Platform;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -98,7 +99,7 @@ final class DirectoryAudit {
 
     /** Whether a directory has come online, or the cluster was upgraded, since the last stamp. */
     boolean stampDue() {
-        return images.get().brokers().tracksDamage()
+        return images.get().brokers().supports(Feature.REPLICA_LOSS)
                 && !stamped.containsAll(logs.byDirectory().keySet());
     }
 
@@ -121,7 +122,7 @@ final class DirectoryAudit {
         }
         BrokerReports.losses(image, self, brokerEpoch, lost).forEach(commit);
         accepted.putAll(found);
-        if (image.brokers().tracksDamage() && (restamp || changed || stampDue())) {
+        if (image.brokers().supports(Feature.REPLICA_LOSS) && (restamp || changed || stampDue())) {
             stamp(found, complete && found.size() == open.size() ? Map.of() : broker.stamps(), image.index());
             stamped = Set.copyOf(open.keySet());
         }

@@ -9,7 +9,7 @@ import io.kagami.broker.core.group.ShareOffsets.Exchanged;
 import io.kagami.broker.core.group.ShareOffsets.Held;
 import io.kagami.broker.mirror.state.StateCalls.Write;
 import io.kagami.broker.partition.Partitions;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.Causes;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +30,7 @@ final class CoordinatorShareStore implements ShareStore {
     }
 
     @Override
-    public CompletionStage<Map<At, Held>> exchange(int leader, String groupId, List<Write> writes) {
+    public CompletionStage<Map<PartitionName, Held>> exchange(int leader, String groupId, List<Write> writes) {
         return CompletableFuture.completedFuture(groupId)
                 .thenCompose(id -> coordinator
                         .hostOf(id)

@@ -7,8 +7,8 @@ import io.kagami.broker.core.group.ShareOffsets.Held;
 import io.kagami.broker.core.share.Acknowledgement;
 import io.kagami.broker.core.share.ShareRules;
 import io.kagami.broker.partition.Partition;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.platform.Tasks;
@@ -199,7 +199,7 @@ public final class LedShareGroup {
         }
     }
 
-    private void endCall(List<SharePartition> batch, Map<At, Held> held) {
+    private void endCall(List<SharePartition> batch, Map<PartitionName, Held> held) {
         calling = false;
         for (SharePartition shared : batch) {
             shared.endExchange(held.get(shared.at()), rules(), leader.nowMs());

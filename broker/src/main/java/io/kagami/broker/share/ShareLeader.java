@@ -10,7 +10,7 @@ import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.broker.time.Clocks;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.platform.Tasks;
 import java.util.HashMap;
 import java.util.List;
@@ -81,7 +81,7 @@ public final class ShareLeader implements AutoCloseable {
         return clocks.wall().millis();
     }
 
-    CompletableFuture<Map<At, ShareOffsets.Held>> exchange(String groupId, List<ShareStore.Write> writes) {
+    CompletableFuture<Map<PartitionName, ShareOffsets.Held>> exchange(String groupId, List<ShareStore.Write> writes) {
         return store.callOnce(coordinator.partitionOf(groupId), at -> at.exchange(nodeId, groupId, writes));
     }
 

@@ -10,8 +10,8 @@ import io.kagami.broker.core.share.ShareWindow;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.share.SliceBatches.Batch;
 import io.kagami.log.LogView;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -266,8 +266,8 @@ final class SharePartition {
         return new ShareStore.Write(partition.topicId(), tenure, open);
     }
 
-    At at() {
-        return new At(partition.topic(), partition.partition());
+    PartitionName at() {
+        return new PartitionName(partition.topic(), partition.partition());
     }
 
     /** @param held null if the exchange has failed; deliveries then pause, because their acknowledgements could not be stored */

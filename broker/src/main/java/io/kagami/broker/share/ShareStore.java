@@ -2,7 +2,7 @@ package io.kagami.broker.share;
 
 import io.kagami.broker.core.group.ShareOffsets.Exchange;
 import io.kagami.broker.core.group.ShareOffsets.Held;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
@@ -14,5 +14,5 @@ public interface ShareStore {
     record Write(Uuid topicId, int tenure, Exchange exchange) {}
 
     /** The result lacks the partitions that were not handled, such as those that another node leads by now. */
-    CompletionStage<Map<At, Held>> exchange(int leader, String groupId, List<Write> writes);
+    CompletionStage<Map<PartitionName, Held>> exchange(int leader, String groupId, List<Write> writes);
 }

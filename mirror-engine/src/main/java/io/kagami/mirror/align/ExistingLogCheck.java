@@ -4,6 +4,7 @@ import io.kagami.log.core.Removal.Extent;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.align.DivergenceFinder.Found;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Permit;
@@ -183,7 +184,7 @@ final class ExistingLogCheck {
         if (topic.mirror() == null || (startsOver && !restores())) {
             return;
         }
-        if (restores() && mirror.cluster().hasFormat9()) {
+        if (restores() && mirror.cluster().supports(Feature.LAST_COPY)) {
             checkReplacedValues(log);
             checkLostRecords(log);
         }
@@ -250,7 +251,7 @@ final class ExistingLogCheck {
                 kept -> {
                     if (kept < log.common().common()) {
                         recopies.add(range);
-                    } else if (mirror.cluster().hasFormat9()) {
+                    } else if (mirror.cluster().supports(Feature.LAST_COPY)) {
                         recopies.add(new TruncationPreview.Recopy(
                                 range.partition(), RecopyReason.HELD, range.from(), range.end()));
                     } else {

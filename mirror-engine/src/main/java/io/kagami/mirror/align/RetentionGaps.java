@@ -8,6 +8,7 @@ import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
@@ -216,7 +217,7 @@ final class RetentionGaps {
         return Lifecycle.firstAlignment(gap.part().owner().state())
                 && !gap.at().isEmpty()
                 && mirror.handedOverOffset(gap.id()) < 0
-                && mirror.cluster().hasFormat8();
+                && mirror.cluster().supports(Feature.FAILOVER_OPTIONS);
     }
 
     private void findEnd(Gap gap, LongConsumer then) {
@@ -236,7 +237,7 @@ final class RetentionGaps {
                 deletions.findMistake(deletion),
                 gap.ifCurrent(mistake -> {
                     gap.part().owner().note(null);
-                    if (mistake.isPresent() && mirror.cluster().hasFormat9()) {
+                    if (mistake.isPresent() && mirror.cluster().supports(Feature.LAST_COPY)) {
                         findEnd(
                                 gap,
                                 end -> restartAt(gap, end < gap.firstMissing() ? gap.sourceStart() : end, mistake));
@@ -263,7 +264,7 @@ final class RetentionGaps {
                 -1,
                 why,
                 false,
-                mistake.filter(found -> mirror.cluster().hasFormat9()));
+                mistake.filter(found -> mirror.cluster().supports(Feature.LAST_COPY)));
         planner.run(gap.part(), gap.current(), plan, () -> {
             if (!missing.isEmpty()) {
                 mirror.meters().retentionGap(offset - gap.firstMissing());

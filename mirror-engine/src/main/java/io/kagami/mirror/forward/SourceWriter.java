@@ -1,9 +1,9 @@
 package io.kagami.mirror.forward;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.ProduceCall;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.protocol.client.Connection;
@@ -72,7 +72,7 @@ final class SourceWriter {
             if (requests == REQUESTS_PER_CONNECTION) {
                 return;
             }
-            Map<At, PendingWrite> writes = take(idlest);
+            Map<PartitionName, PendingWrite> writes = take(idlest);
             if (!writes.isEmpty()) {
                 send(idlest, writes);
             }
@@ -106,12 +106,12 @@ final class SourceWriter {
     }
 
     /** A request has at most one batch for each partition. */
-    private Map<At, PendingWrite> take(Connection connection) {
-        Map<At, PendingWrite> writes = new LinkedHashMap<>();
+    private Map<PartitionName, PendingWrite> take(Connection connection) {
+        Map<PartitionName, PendingWrite> writes = new LinkedHashMap<>();
         long bytes = 0;
         for (Iterator<ProducerQueue> queues = ready.iterator(); queues.hasNext() && bytes < REQUEST_BYTES; ) {
             ProducerQueue queue = queues.next();
-            At at = new At(
+            PartitionName at = new PartitionName(
                     queue.partition().id().topic(), queue.partition().id().partition());
             if (!writes.containsKey(at)) {
                 queues.remove();
@@ -125,7 +125,7 @@ final class SourceWriter {
         return writes;
     }
 
-    private void send(Connection connection, Map<At, PendingWrite> writes) {
+    private void send(Connection connection, Map<PartitionName, PendingWrite> writes) {
         ProduceCall call = new ProduceCall();
         writes.forEach((at, write) -> call.add(
                 at,
@@ -151,7 +151,9 @@ final class SourceWriter {
     }
 
     private void onResponse(
-            Connection connection, Map<At, PendingWrite> writes, Map<At, PartitionProduceResponse> results) {
+            Connection connection,
+            Map<PartitionName, PendingWrite> writes,
+            Map<PartitionName, PartitionProduceResponse> results) {
         connections.computeIfPresent(connection, (open, requests) -> requests - 1);
         writes.forEach((at, write) -> {
             PartitionProduceResponse result = results.get(at);

@@ -1,8 +1,8 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceGroups;
@@ -42,7 +42,7 @@ final class CurrentOffsets {
      * @param startOffset a lower offset is abandoned, and omitted, if the group has none on the source and no member on the destination
      * @param listed whether to list the source's groups, which also finds those that were never synced
      */
-    CompletableFuture<Groups> of(At partition, long startOffset, boolean listed) {
+    CompletableFuture<Groups> of(PartitionName partition, long startOffset, boolean listed) {
         if (next == null) {
             next = new Read();
         }
@@ -68,16 +68,17 @@ final class CurrentOffsets {
 
     private final class Read implements SourceGroups.Reader {
         private final TopicSelector selected = mirror.config().syncs().groups();
-        private final Map<At, Map<String, Long>> offsets = new HashMap<>();
+        private final Map<PartitionName, Map<String, Long>> offsets = new HashMap<>();
         private final CompletableFuture<Boolean> done = new CompletableFuture<>();
-        private final Map<At, Long> startOffsets = new HashMap<>();
+        private final Map<PartitionName, Long> startOffsets = new HashMap<>();
         private final Set<String> current = new HashSet<>();
         private Map<String, Standing> onDestination = Map.of();
         private boolean listed;
         private boolean complete = true;
 
         void start() {
-            Set<String> topics = offsets.keySet().stream().map(At::topic).collect(Collectors.toSet());
+            Set<String> topics =
+                    offsets.keySet().stream().map(PartitionName::topic).collect(Collectors.toSet());
             mirror.onLoop(mirror.groups().standings(topics), this::readSource, failure -> {
                 complete = false;
                 listed = true;
@@ -106,7 +107,7 @@ final class CurrentOffsets {
             }
         }
 
-        private void put(String group, At partition, long offset) {
+        private void put(String group, PartitionName partition, long offset) {
             if (offset >= 0 && offsets.containsKey(partition)) {
                 offsets.get(partition).put(group, offset);
             }

@@ -4,6 +4,7 @@ import io.kagami.log.LogView;
 import io.kagami.log.core.Removal;
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.align.Salvaged;
 import io.kagami.mirror.core.config.RetentionRules;
@@ -209,7 +210,7 @@ public final class DeletionReview implements DeletionCheck {
         }
 
         private CompletableFuture<Void> saveOrHold(Mistake mistake) {
-            if (!mirror.cluster().hasFormat9()) {
+            if (!mirror.cluster().supports(Feature.LAST_COPY)) {
                 hold.accept(id.topic());
                 throw new IllegalStateException(
                         mistake.cause() + ", and they can be salvaged only when all nodes are upgraded");

@@ -1,9 +1,9 @@
 package io.kagami.mirror.leader;
 
 import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalPartitions.EpochEnd;
@@ -30,8 +30,8 @@ final class FencedCommits {
         this.partitions = partitions;
     }
 
-    CompletionStage<Set<At>> commit(String group, List<FencedOffset> offsets) {
-        Map<At, Change> changes = new HashMap<>();
+    CompletionStage<Set<PartitionName>> commit(String group, List<FencedOffset> offsets) {
+        Map<PartitionName, Change> changes = new HashMap<>();
         for (FencedOffset offset : offsets) {
             partitions
                     .find(offset.partition())

@@ -6,6 +6,7 @@ import io.kagami.mirror.align.Alignment;
 import io.kagami.mirror.core.Failure;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.cut.CutHold;
@@ -27,7 +28,6 @@ import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalCluster.TopicDelta;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.BatchProbe;
 import io.kagami.mirror.source.SourceCluster;
@@ -443,7 +443,7 @@ public final class MirrorLeader implements LeaderCalls {
     }
 
     @Override
-    public CompletionStage<Set<At>> commit(String group, List<FencedOffset> offsets) {
+    public CompletionStage<Set<PartitionName>> commit(String group, List<FencedOffset> offsets) {
         return commits.commit(group, offsets);
     }
 

@@ -2,6 +2,7 @@ package io.kagami.mirror.leader;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.align.CopyBack;
@@ -40,7 +41,9 @@ final class StopPositions {
                         resumed || fromSource ? sourceId() : NO_SOURCE,
                         id.topicId(),
                         id.partition(),
-                        mirror.cluster().hasFormat9() ? position.withStartOffset(log.startOffset()) : position);
+                        mirror.cluster().supports(Feature.LAST_COPY)
+                                ? position.withStartOffset(log.startOffset())
+                                : position);
     }
 
     /** Reports the previous stop's position if this stop has stored none, unless its own may have been lost. */

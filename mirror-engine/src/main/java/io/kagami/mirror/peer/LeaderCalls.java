@@ -3,6 +3,7 @@ package io.kagami.mirror.peer;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.mirror.core.cut.CutPlan;
@@ -10,7 +11,6 @@ import io.kagami.mirror.core.cut.LogScan;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.ForwardStatus;
@@ -133,7 +133,7 @@ public interface LeaderCalls {
     CompletionStage<Void> hold(Map<Uuid, List<CutHold>> holds);
 
     /** Commits a group's offsets, except fenced ones, and returns the partitions that were committed. */
-    CompletionStage<Set<At>> commit(String group, List<FencedOffset> offsets);
+    CompletionStage<Set<PartitionName>> commit(String group, List<FencedOffset> offsets);
 
     record Commit(String group, List<FencedOffset> offsets) {}
 
@@ -141,9 +141,9 @@ public interface LeaderCalls {
      * @param error null on success
      * @param noRoom whether the group coordinator has refused an offset for lack of memory
      */
-    record CommitResult(Set<At> applied, String error, boolean noRoom) {
+    record CommitResult(Set<PartitionName> applied, String error, boolean noRoom) {
         CommitResult plus(CommitResult other) {
-            Set<At> both = new HashSet<>(applied);
+            Set<PartitionName> both = new HashSet<>(applied);
             both.addAll(other.applied);
             return new CommitResult(both, error == null ? other.error : error, noRoom || other.noRoom);
         }

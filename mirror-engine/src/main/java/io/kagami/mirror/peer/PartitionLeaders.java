@@ -2,6 +2,7 @@ package io.kagami.mirror.peer;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.core.Permit;
@@ -250,7 +251,7 @@ public final class PartitionLeaders {
 
     /** One for each partition, at a fraction of the cost of {@link #statuses}. */
     public void logStatuses(List<LocalTopic> topics, Consumer<List<LogStatus>> then) {
-        if (!mirror.cluster().hasFormat8()) {
+        if (!mirror.cluster().supports(Feature.FORMAT_8)) {
             statuses(
                     topics.stream().map(LocalTopic::name).toList(),
                     statuses -> then.accept(statuses.all().map(LogStatus::of).toList()));

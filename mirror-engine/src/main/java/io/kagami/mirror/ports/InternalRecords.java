@@ -1,7 +1,7 @@
 package io.kagami.mirror.ports;
 
-import io.kagami.mirror.core.group.GroupRules.There;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.Set;
@@ -15,7 +15,7 @@ public interface InternalRecords {
     String TRANSACTIONS_TOPIC = "__transaction_state";
 
     /** @param value null if the offset was deleted */
-    record OffsetRecord(String group, At at, There value) {}
+    record OffsetRecord(String group, PartitionName at, GroupPosition value) {}
 
     enum Step {
         /** A producer has been given this epoch. */
@@ -27,7 +27,12 @@ public interface InternalRecords {
 
     /** @param bumped whether the end of each transaction raises the epoch, as in transaction version 2 */
     record StateRecord(
-            String transactionalId, Step step, long producerId, short epoch, boolean bumped, Set<At> partitions) {}
+            String transactionalId,
+            Step step,
+            long producerId,
+            short epoch,
+            boolean bumped,
+            Set<PartitionName> partitions) {}
 
     Optional<OffsetRecord> offset(ByteBuffer key, ByteBuffer value);
 

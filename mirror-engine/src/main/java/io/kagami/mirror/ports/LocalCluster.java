@@ -1,6 +1,7 @@
 package io.kagami.mirror.ports;
 
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.role.TopicRole;
@@ -87,11 +88,8 @@ public interface LocalCluster {
 
     Leadership leadership();
 
-    /** Whether all nodes have format version 8. */
-    boolean hasFormat8();
-
-    /** Whether all nodes have format version 9. */
-    boolean hasFormat9();
+    /** Whether every node has the feature. */
+    boolean supports(Feature feature);
 
     Optional<LocalTopic> topic(String name);
 

@@ -1,5 +1,6 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState;
 import java.util.Collection;
 import java.util.List;
@@ -9,9 +10,6 @@ import java.util.concurrent.CompletionStage;
 
 /** Consumer groups of this cluster. Any thread, nothing blocks. */
 public interface LocalGroups {
-    /** A partition by name, as groups know it. */
-    record At(String topic, int partition) {}
-
     /** @param leaderEpoch -1 when unknown */
     record Committed(long offset, int leaderEpoch, String metadata) {
         public static Committed of(ShareState state) {
@@ -33,10 +31,10 @@ public interface LocalGroups {
      * @param offsets what is committed for the requested partitions
      * @param beforeStop the pushed partitions whose offset was committed before they became writable; only {@link #standings} fills it
      */
-    record Standing(Set<String> subscribed, Map<At, Committed> offsets, Set<At> beforeStop) {
+    record Standing(Set<String> subscribed, Map<PartitionName, Committed> offsets, Set<PartitionName> beforeStop) {
         public static final Standing NONE = new Standing(Set.of(), Map.of());
 
-        public Standing(Set<String> subscribed, Map<At, Committed> offsets) {
+        public Standing(Set<String> subscribed, Map<PartitionName, Committed> offsets) {
             this(subscribed, offsets, Set.of());
         }
 
@@ -46,7 +44,7 @@ public interface LocalGroups {
         }
 
         /** Returns -1 if nothing is committed. */
-        public long offset(At at) {
+        public long offset(PartitionName at) {
             Committed committed = offsets.get(at);
             return committed == null ? -1 : committed.offset();
         }
@@ -55,7 +53,7 @@ public interface LocalGroups {
     /** @param from offset before */
     record Rewound(String group, long from) {}
 
-    CompletionStage<Standing> standing(String group, Collection<At> partitions);
+    CompletionStage<Standing> standing(String group, Collection<PartitionName> partitions);
 
     /** Every group that has an offset for one of the topics, or subscribes to one. */
     CompletionStage<Map<String, Standing>> standings(Set<String> topics);
@@ -68,20 +66,20 @@ public interface LocalGroups {
     record Change(long from, Committed to, boolean evenIfSubscribed, int partitionEpoch) {
 
         /** False if a client has committed or subscribed since the change was decided. */
-        public boolean appliesTo(Standing group, At at) {
+        public boolean appliesTo(Standing group, PartitionName at) {
             return from == group.offset(at)
                     && (evenIfSubscribed || !group.subscribed().contains(at.topic()));
         }
     }
 
     /** Atomically checks and commits the changes that still apply, and returns their partitions. It fails with POLICY_VIOLATION if a new offset finds no room. */
-    CompletionStage<Set<At>> commit(String group, Map<At, Change> changes);
+    CompletionStage<Set<PartitionName>> commit(String group, Map<PartitionName, Change> changes);
 
     /** As {@link #commit}, but deletes the offsets. The changes have no target. */
-    CompletionStage<Set<At>> delete(String group, Map<At, Change> changes);
+    CompletionStage<Set<PartitionName>> delete(String group, Map<PartitionName, Change> changes);
 
     /** As {@link #delete}, but only for offsets whose retention has passed by Kafka's rules. It does nothing until all nodes have format 8. */
-    CompletionStage<Void> expire(String group, Map<At, Change> changes);
+    CompletionStage<Void> expire(String group, Map<PartitionName, Change> changes);
 
     /**
      * @param cutoffMs the wall clock time of {@code offsets.retention.minutes} ago

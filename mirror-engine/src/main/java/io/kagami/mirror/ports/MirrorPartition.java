@@ -1,5 +1,6 @@
 package io.kagami.mirror.ports;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.align.LedgerEntry.Kind;
 import io.kagami.mirror.core.align.Salvaged;
@@ -13,8 +14,8 @@ public record MirrorPartition(String mirror, String topic, Uuid topicId, int par
     }
 
     /** The partition as consumer groups identify it. */
-    public LocalGroups.At at() {
-        return new LocalGroups.At(topic, partition);
+    public PartitionName at() {
+        return new PartitionName(topic, partition);
     }
 
     public LedgerEntry ledgerEntry(

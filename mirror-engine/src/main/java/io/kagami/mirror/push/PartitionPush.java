@@ -3,6 +3,7 @@ package io.kagami.mirror.push;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
@@ -10,7 +11,6 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.meters.LagMeters;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PushStatus;
@@ -93,8 +93,8 @@ final class PartitionPush {
         return id;
     }
 
-    At at() {
-        return new At(id.topic(), id.partition());
+    PartitionName at() {
+        return new PartitionName(id.topic(), id.partition());
     }
 
     Push.Target target() {

@@ -1,9 +1,9 @@
 package io.kagami.mirror.push;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.ProduceCall;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetLogs;
@@ -163,7 +163,7 @@ final class PushConnection {
             pausedUntilMs = Math.max(
                     pausedUntilMs,
                     context.flow().loop().elapsedMs() + Math.min(QUOTA_PAUSE_MAX_MS, response.throttleTimeMs()));
-            Map<At, PartitionProduceResponse> found = call.results(response);
+            Map<PartitionName, PartitionProduceResponse> found = call.results(response);
             return sent ->
                     baseOffset(sent, TargetLogs.require(found, sent.writer().at()));
         });
@@ -198,7 +198,7 @@ final class PushConnection {
     private CompletableFuture<Function<Sent, Long>> writeMarkers(List<Sent> runs) {
         WriteTxnMarkersRequestData request = new WriteTxnMarkersRequestData();
         for (Sent each : runs) {
-            At at = each.writer().at();
+            PartitionName at = each.writer().at();
             WritableTxnMarker abort = new WritableTxnMarker()
                     .setProducerId(each.writer().target().producerId())
                     .setProducerEpoch(each.writer().producerEpoch())
@@ -210,12 +210,15 @@ final class PushConnection {
             request.markers().addAll(Collections.nCopies((int) each.write().count(), abort));
         }
         CompletableFuture<WriteTxnMarkersResponseData> written = send(request, WriteTxnMarkersResponseData.class);
-        List<At> partitions = runs.stream().map(each -> each.writer().at()).toList();
-        CompletableFuture<Function<At, Long>> ends = context.logs().highWatermarks(opened.join(), partitions);
+        List<PartitionName> partitions =
+                runs.stream().map(each -> each.writer().at()).toList();
+        CompletableFuture<Function<PartitionName, Long>> ends =
+                context.logs().highWatermarks(opened.join(), partitions);
         return written.thenCombine(ends, (response, endOffsets) -> {
-            Map<At, Short> errors = new HashMap<>();
+            Map<PartitionName, Short> errors = new HashMap<>();
             response.markers().forEach(marker -> marker.topics().forEach(topic -> topic.partitions()
-                    .forEach(each -> errors.put(new At(topic.name(), each.partitionIndex()), each.errorCode()))));
+                    .forEach(each ->
+                            errors.put(new PartitionName(topic.name(), each.partitionIndex()), each.errorCode()))));
             return sent -> {
                 short error = TargetLogs.require(errors, sent.writer().at());
                 if (error == Errors.CLUSTER_AUTHORIZATION_FAILED.code()) {

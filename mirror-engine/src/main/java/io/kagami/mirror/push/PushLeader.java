@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.Completeness;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.push.Push;
@@ -255,7 +256,7 @@ public final class PushLeader implements PushCalls {
     }
 
     private CompletionStage<KeptPrefix> retain(MirrorPartition id, Push push, KeptPrefix kept) {
-        if (!mirror.cluster().hasFormat8()) {
+        if (!mirror.cluster().supports(Feature.FORMAT_8)) {
             return completedFuture(kept);
         }
         PushProgress progress = push.partitions().get(id.partition());

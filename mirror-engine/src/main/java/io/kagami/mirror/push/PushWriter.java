@@ -1,12 +1,12 @@
 package io.kagami.mirror.push;
 
 import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.push.ChunkEncoder.Chunk;
 import io.kagami.mirror.status.TargetLog;
@@ -93,7 +93,7 @@ final class PushWriter {
         this.sequence = collides ? 0 : (producer.lastSequence() + 1) & Integer.MAX_VALUE;
     }
 
-    At at() {
+    PartitionName at() {
         return owner.at();
     }
 

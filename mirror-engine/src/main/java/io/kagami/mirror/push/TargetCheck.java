@@ -2,11 +2,11 @@ package io.kagami.mirror.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPushes.LeaderLog;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.TargetClient;
@@ -24,7 +24,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class TargetCheck {
     private final PushContext context;
     private final MirrorPartition id;
-    private final At at;
+    private final PartitionName at;
     private final Push.Target target;
 
     /** Since when the topic has seemed replaced or truncated; null while it has not. */
@@ -33,7 +33,7 @@ final class TargetCheck {
     TargetCheck(PushContext context, MirrorPartition id, Push.Target target) {
         this.context = context;
         this.id = id;
-        this.at = new At(id.topic(), id.partition());
+        this.at = new PartitionName(id.topic(), id.partition());
         this.target = target;
     }
 

@@ -2,6 +2,7 @@ package io.kagami.mirror.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushCost;
@@ -294,7 +295,7 @@ final class TargetSurvey {
 
     /** Derives an entry's mark from its file's last batch. Expired history gets a negative one, because it is in no stop's tail. */
     private ToLongFunction<BatchView> marks(EarlierSalvage earlier, boolean expired) {
-        if (!context.mirror().cluster().hasFormat9()) {
+        if (!context.mirror().cluster().supports(Feature.LAST_COPY)) {
             return last -> target.topicId().getLeastSignificantBits() ^ last.lastOffset();
         }
         return expired ? last -> earlier.mark(last) | Long.MIN_VALUE : earlier::mark;

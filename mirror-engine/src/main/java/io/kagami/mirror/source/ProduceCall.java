@@ -1,6 +1,6 @@
 package io.kagami.mirror.source;
 
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.records.RecordBatches;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -22,7 +22,7 @@ public final class ProduceCall {
     private final Map<Uuid, String> names = new HashMap<>();
 
     /** @param topicId zero if it is not known */
-    public void add(At at, Uuid topicId, ByteBuffer batch) {
+    public void add(PartitionName at, Uuid topicId, ByteBuffer batch) {
         names.put(topicId, at.topic());
         topics.computeIfAbsent(
                         at.topic(), name -> new TopicProduceData().setName(name).setTopicId(topicId))
@@ -42,11 +42,11 @@ public final class ProduceCall {
         return names.containsKey(Uuid.ZERO_UUID) ? LAST_VERSION_BY_NAME : Short.MAX_VALUE;
     }
 
-    public Map<At, PartitionProduceResponse> results(ProduceResponseData response) {
-        Map<At, PartitionProduceResponse> found = new HashMap<>();
+    public Map<PartitionName, PartitionProduceResponse> results(ProduceResponseData response) {
+        Map<PartitionName, PartitionProduceResponse> found = new HashMap<>();
         for (TopicProduceResponse topic : response.responses()) {
             String name = topic.name().isEmpty() ? names.getOrDefault(topic.topicId(), "") : topic.name();
-            topic.partitionResponses().forEach(each -> found.put(new At(name, each.index()), each));
+            topic.partitionResponses().forEach(each -> found.put(new PartitionName(name, each.index()), each));
         }
         return found;
     }

@@ -1,11 +1,11 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.loop.Windows;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.Connection;
@@ -79,7 +79,11 @@ public final class SourceGroups {
      * @param stable whether to set RequireStable, and to list twice so that a group is not missed while its coordinator moves
      */
     public record Query(
-            TopicSelector selected, Set<String> known, List<String> literal, Set<At> partitions, boolean stable) {}
+            TopicSelector selected,
+            Set<String> known,
+            List<String> literal,
+            Set<PartitionName> partitions,
+            boolean stable) {}
 
     /**
      * One group's offsets. All maps are empty if the group does not exist.
@@ -88,11 +92,11 @@ public final class SourceGroups {
      * @param sharePartitions all partitions of a share group, also those outside the query
      */
     public record Offsets(
-            Map<At, There> committed,
-            Map<At, Errors> errors,
-            Map<At, SourceShares.Row> shares,
-            Set<At> sharePartitions) {
-        public boolean has(At at) {
+            Map<PartitionName, GroupPosition> committed,
+            Map<PartitionName, Errors> errors,
+            Map<PartitionName, SourceShares.Row> shares,
+            Set<PartitionName> sharePartitions) {
+        public boolean has(PartitionName at) {
             return committed.containsKey(at) || errors.containsKey(at);
         }
     }
@@ -347,8 +351,8 @@ public final class SourceGroups {
                 && connection.version(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS.id).isPresent();
     }
 
-    private Offsets ofShareGroup(Map<At, SourceShares.Row> all) {
-        Map<At, SourceShares.Row> rows = new HashMap<>(all);
+    private Offsets ofShareGroup(Map<PartitionName, SourceShares.Row> all) {
+        Map<PartitionName, SourceShares.Row> rows = new HashMap<>(all);
         rows.keySet().retainAll(query.partitions());
         Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), rows, all.keySet());
         rows.forEach((at, row) -> {
@@ -388,13 +392,14 @@ public final class SourceGroups {
     private Offsets offsets(List<Fetched> rows) {
         Offsets offsets = new Offsets(new HashMap<>(), new HashMap<>(), Map.of(), Set.of());
         for (Fetched row : rows) {
-            At at = new At(row.partition().topic(), row.partition().partition());
+            PartitionName at =
+                    new PartitionName(row.partition().topic(), row.partition().partition());
             if (!query.partitions().contains(at)) {
                 continue;
             }
             if (row.result().ok()) {
                 GroupOffsetCalls.Offset value = row.result().value();
-                offsets.committed().put(at, new There(value.offset(), value.leaderEpoch(), value.metadata()));
+                offsets.committed().put(at, new GroupPosition(value.offset(), value.leaderEpoch(), value.metadata()));
             } else {
                 offsets.errors().put(at, row.result().error());
             }

@@ -2,6 +2,7 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LogMatch;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -82,7 +83,7 @@ public final class SourceIdentity {
                 withoutId.add(topic.name());
             }
         }
-        if (withoutId.isEmpty() || !mirror.cluster().hasFormat9()) {
+        if (withoutId.isEmpty() || !mirror.cluster().supports(Feature.LAST_COPY)) {
             then.accept(doubts);
             return;
         }

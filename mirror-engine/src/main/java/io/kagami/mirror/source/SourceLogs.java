@@ -1,8 +1,8 @@
 package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.records.RecordSlices;
@@ -33,16 +33,16 @@ public final class SourceLogs {
     /** A partition's error. */
     public static final class Unreadable extends RuntimeException {
         private static final long serialVersionUID = 1L;
-        private final transient At partition;
+        private final transient PartitionName partition;
         private final Errors error;
 
-        Unreadable(At partition, Errors error) {
+        Unreadable(PartitionName partition, Errors error) {
             super(partition.topic() + "-" + partition.partition() + ": " + error.name(), null, false, false);
             this.partition = partition;
             this.error = error;
         }
 
-        public At partition() {
+        public PartitionName partition() {
             return partition;
         }
 
@@ -56,7 +56,7 @@ public final class SourceLogs {
     /** Takes the batches of one partition. */
     public interface Reader {
         /** Returns the offset from which to continue. The buffer is valid only during the call, and its last batch may be incomplete. */
-        long read(At partition, long fromOffset, ByteBuffer batches);
+        long read(PartitionName partition, long fromOffset, ByteBuffer batches);
     }
 
     private final SourceCluster source;
@@ -69,22 +69,23 @@ public final class SourceLogs {
         this.flow = new Flow(mirror.executor());
     }
 
-    private int leader(At at) {
+    private int leader(PartitionName at) {
         return source.leader(at.topic(), at.partition()).node();
     }
 
     /** @param work gets the broker's part of each list */
     private CompletableFuture<?> onLeaders(
-            List<List<At>> lists, BiFunction<Connection, List<List<At>>, CompletableFuture<?>> work) {
-        Map<Integer, List<List<At>>> byLeader = new TreeMap<>();
+            List<List<PartitionName>> lists,
+            BiFunction<Connection, List<List<PartitionName>>, CompletableFuture<?>> work) {
+        Map<Integer, List<List<PartitionName>>> byLeader = new TreeMap<>();
         for (int i = 0; i < lists.size(); i++) {
-            for (At at : lists.get(i)) {
+            for (PartitionName at : lists.get(i)) {
                 int leader = leader(at);
                 if (leader < 0) {
                     return CompletableFuture.failedFuture(new Unreadable(at, Errors.LEADER_NOT_AVAILABLE));
                 }
                 byLeader.computeIfAbsent(leader, any -> lists.stream()
-                                .<List<At>>map(list -> new ArrayList<>())
+                                .<List<PartitionName>>map(list -> new ArrayList<>())
                                 .toList())
                         .get(i)
                         .add(at);
@@ -97,9 +98,11 @@ public final class SourceLogs {
     }
 
     /** Returns a result for each lookup. A broker gets its parts of them without a pause, and handles them in this order. */
-    public CompletableFuture<List<Map<At, Offset>>> list(List<List<At>> lookups, OffsetQuery query) {
-        List<Map<At, Offset>> results =
-                lookups.stream().<Map<At, Offset>>map(lookup -> new HashMap<>()).toList();
+    public CompletableFuture<List<Map<PartitionName, Offset>>> list(
+            List<List<PartitionName>> lookups, OffsetQuery query) {
+        List<Map<PartitionName, Offset>> results = lookups.stream()
+                .<Map<PartitionName, Offset>>map(lookup -> new HashMap<>())
+                .toList();
         return onLeaders(
                         lookups,
                         (connection, led) -> CompletableFuture.allOf(IntStream.range(0, lookups.size())
@@ -109,14 +112,14 @@ public final class SourceLogs {
     }
 
     private CompletableFuture<?> list(
-            Connection connection, List<At> partitions, OffsetQuery query, Map<At, Offset> into) {
+            Connection connection, List<PartitionName> partitions, OffsetQuery query, Map<PartitionName, Offset> into) {
         if (partitions.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
         return flow.on(source.listOffsets(TargetLogs.topicPartitions(partitions), query)
                         .sendTo(connection::send))
                 .thenAccept(results -> results.forEach((partition, result) -> {
-                    At at = new At(partition.topic(), partition.partition());
+                    PartitionName at = new PartitionName(partition.topic(), partition.partition());
                     if (!result.ok() || result.value() < 0) {
                         throw new Unreadable(at, result.ok() ? Errors.OFFSET_NOT_AVAILABLE : result.error());
                     }
@@ -129,15 +132,15 @@ public final class SourceLogs {
      *
      * @param positions are moved along, also if the read fails
      */
-    public CompletableFuture<?> read(Uuid topicId, Map<At, Long> positions, Reader reader) {
-        Map<At, Long> targets = new HashMap<>();
+    public CompletableFuture<?> read(Uuid topicId, Map<PartitionName, Long> positions, Reader reader) {
+        Map<PartitionName, Long> targets = new HashMap<>();
         return onLeaders(
                 List.of(List.copyOf(positions.keySet())),
                 (connection, led) -> flow.iterate(led.get(0), List::isEmpty, behind -> {
                     String topic = behind.get(0).topic();
                     SourceKey key = new SourceKey(topic, topicId, 0);
                     Map<Integer, Long> offsets =
-                            behind.stream().collect(Collectors.toMap(At::partition, positions::get));
+                            behind.stream().collect(Collectors.toMap(PartitionName::partition, positions::get));
                     FetchRequestData request = FetchRequests.immediate(
                             key,
                             offsets,
@@ -155,11 +158,11 @@ public final class SourceLogs {
     }
 
     /** Returns the partitions that are still behind. */
-    private static List<At> onFetched(
+    private static List<PartitionName> onFetched(
             FetchResponseData response,
-            List<At> requested,
-            Map<At, Long> positions,
-            Map<At, Long> targets,
+            List<PartitionName> requested,
+            Map<PartitionName, Long> positions,
+            Map<PartitionName, Long> targets,
             Reader reader) {
         if (response.errorCode() != 0) {
             throw new Unreadable(requested.get(0), Errors.forCode(response.errorCode()));
@@ -168,7 +171,7 @@ public final class SourceLogs {
         for (PartitionData data : response.responses().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .toList()) {
-            At at = new At(requested.get(0).topic(), data.partitionIndex());
+            PartitionName at = new PartitionName(requested.get(0).topic(), data.partitionIndex());
             if (data.errorCode() != 0 || !positions.containsKey(at)) {
                 throw new Unreadable(
                         at, data.errorCode() == 0 ? Errors.UNKNOWN_SERVER_ERROR : Errors.forCode(data.errorCode()));
@@ -178,7 +181,7 @@ public final class SourceLogs {
             positions.put(at, reader.read(at, from, RecordSlices.of(data)));
             progress |= positions.get(at) > from;
         }
-        List<At> behind = requested.stream()
+        List<PartitionName> behind = requested.stream()
                 .filter(at -> positions.get(at) < targets.getOrDefault(at, Long.MAX_VALUE))
                 .toList();
         if (!progress && !behind.isEmpty()) {

@@ -2,9 +2,10 @@ package io.kagami.mirror.source;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.UnsupportedApi;
@@ -55,7 +56,7 @@ public final class SourceShares {
 
     /** The nodes of an earlier release would store a share group's offsets as those of a consumer group. */
     public boolean isEnabled() {
-        return mirror.cluster().hasFormat8();
+        return mirror.cluster().supports(Feature.GROUP_PROTOCOLS);
     }
 
     private boolean isOptedIn() {
@@ -90,8 +91,8 @@ public final class SourceShares {
      *
      * @param wanted the partitions whose acknowledgements may be read
      */
-    CompletableFuture<Map<String, Result<Map<At, Row>>>> read(
-            Endpoint coordinator, List<String> groups, Predicate<At> wanted) {
+    CompletableFuture<Map<String, Result<Map<PartitionName, Row>>>> read(
+            Endpoint coordinator, List<String> groups, Predicate<PartitionName> wanted) {
         return client.flow().on(ShareGroupCalls.offsets(coordinator, groups)).thenCompose(described -> {
             String any = groups.stream()
                     .filter(group -> described.get(group).ok()
@@ -103,12 +104,12 @@ public final class SourceShares {
         });
     }
 
-    private CompletableFuture<Map<String, Result<Map<At, Row>>>> rows(
-            Map<String, Result<List<Described>>> described, Predicate<At> wanted, boolean whole) {
-        Map<String, Result<Map<At, Row>>> results = new LinkedHashMap<>();
+    private CompletableFuture<Map<String, Result<Map<PartitionName, Row>>>> rows(
+            Map<String, Result<List<Described>>> described, Predicate<PartitionName> wanted, boolean whole) {
+        Map<String, Result<Map<PartitionName, Row>>> results = new LinkedHashMap<>();
         List<CompletableFuture<Void>> reads = new ArrayList<>();
         described.forEach((group, result) -> {
-            Map<At, Row> rows = new HashMap<>();
+            Map<PartitionName, Row> rows = new HashMap<>();
             results.put(
                     group,
                     new Result<>(result.ok() ? rows : null, result.errorCode(), result.message(), result.failure()));
@@ -119,8 +120,8 @@ public final class SourceShares {
         return Tasks.all(reads).thenApply(all -> results);
     }
 
-    private static At at(Described row) {
-        return new At(row.partition().topic(), row.partition().partition());
+    private static PartitionName at(Described row) {
+        return new PartitionName(row.partition().topic(), row.partition().partition());
     }
 
     private CompletableFuture<Row> row(String group, Described described, boolean whole) {
@@ -141,7 +142,7 @@ public final class SourceShares {
     }
 
     /** The rows of a group that has no members before and after they are read; otherwise none. */
-    public CompletableFuture<Map<At, Row>> readIfEmpty(String group) {
+    public CompletableFuture<Map<PartitionName, Row>> readIfEmpty(String group) {
         return client.cluster().coordinator(group).thenCompose(node -> {
             Endpoint coordinator = Endpoint.of(client.cluster().client(), node.id());
             return isEmpty(coordinator, group).thenCompose(before -> read(coordinator, List.of(group), at -> before)
@@ -149,7 +150,7 @@ public final class SourceShares {
                             .thenApply(
                                     after -> before && after && rows.get(group).ok()
                                             ? rows.get(group).value()
-                                            : Map.<At, Row>of())));
+                                            : Map.<PartitionName, Row>of())));
         });
     }
 
@@ -161,7 +162,7 @@ public final class SourceShares {
     }
 
     /** It can be repeated. If it fails midway, the group has its start offsets, and so skips nothing. */
-    CompletableFuture<Void> write(Endpoint coordinator, String group, Map<At, ShareState> changes) {
+    CompletableFuture<Void> write(Endpoint coordinator, String group, Map<PartitionName, ShareState> changes) {
         Map<TopicPartition, Long> starts = new LinkedHashMap<>();
         changes.forEach((at, state) -> starts.put(TargetLogs.topicPartition(at), state.startOffset()));
         return client.flow()
@@ -181,7 +182,8 @@ public final class SourceShares {
                         whole ? writeRanges(coordinator, group, changes) : CompletableFuture.completedFuture(null));
     }
 
-    private CompletableFuture<Void> writeRanges(Endpoint coordinator, String group, Map<At, ShareState> changes) {
+    private CompletableFuture<Void> writeRanges(
+            Endpoint coordinator, String group, Map<PartitionName, ShareState> changes) {
         return client.flow()
                 .on(ShareGroupCalls.offsets(coordinator, List.of(group)))
                 .thenCompose(described -> {

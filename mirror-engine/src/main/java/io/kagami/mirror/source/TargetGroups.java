@@ -2,10 +2,10 @@ package io.kagami.mirror.source;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.UnsupportedApi;
@@ -109,35 +109,38 @@ public final class TargetGroups {
     }
 
     /** Omits the partitions that have no offset. */
-    public CompletableFuture<Map<At, Long>> offsets(String group, boolean share, Collection<At> partitions) {
+    public CompletableFuture<Map<PartitionName, Long>> offsets(
+            String group, boolean share, Collection<PartitionName> partitions) {
         return share
                 ? shareOffsets(group, Set.copyOf(partitions)::contains)
                 : fetch(group, TargetLogs.topicPartitions(partitions), true);
     }
 
     /** For all topics, and without waiting for open transactions, which Kafka before 2.5 cannot do. */
-    public CompletableFuture<Map<At, Long>> offsets(String group) {
+    public CompletableFuture<Map<PartitionName, Long>> offsets(String group) {
         return fetch(group, null, false)
                 .thenCompose(offsets -> offsets.isEmpty() ? shareOffsets(group, at -> true) : completedFuture(offsets));
     }
 
-    private CompletableFuture<Map<At, Long>> fetch(String group, List<TopicPartition> partitions, boolean stable) {
+    private CompletableFuture<Map<PartitionName, Long>> fetch(
+            String group, List<TopicPartition> partitions, boolean stable) {
         return send(group, GroupOffsetCalls.fetch(group, partitions, stable)).thenApply(results -> {
-            Map<At, Long> offsets = new HashMap<>();
+            Map<PartitionName, Long> offsets = new HashMap<>();
             for (Fetched row : TargetClient.value(ApiKeys.OFFSET_FETCH, results.get(group))) {
                 offsets.put(
-                        new At(row.partition().topic(), row.partition().partition()),
+                        new PartitionName(
+                                row.partition().topic(), row.partition().partition()),
                         TargetClient.value(ApiKeys.OFFSET_FETCH, row.result()).offset());
             }
             return offsets;
         });
     }
 
-    private CompletableFuture<Map<At, Long>> shareOffsets(String group, Predicate<At> wanted) {
+    private CompletableFuture<Map<PartitionName, Long>> shareOffsets(String group, Predicate<PartitionName> wanted) {
         return onCoordinator(group, coordinator -> client.cluster().shares().read(coordinator, List.of(group), wanted))
                 .thenApply(results -> {
-                    Map<At, Long> offsets = new HashMap<>();
-                    Map<At, SourceShares.Row> rows =
+                    Map<PartitionName, Long> offsets = new HashMap<>();
+                    Map<PartitionName, SourceShares.Row> rows =
                             TargetClient.value(ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS, results.get(group));
                     rows.keySet().removeIf(wanted.negate());
                     rows.forEach((at, row) -> {
@@ -154,9 +157,9 @@ public final class TargetGroups {
     }
 
     /** Without leader epochs: a consumer would wait for ever for this cluster's, which the target never had. */
-    public CompletableFuture<Void> commit(String group, Map<At, Committed> offsets) {
+    public CompletableFuture<Void> commit(String group, Map<PartitionName, Committed> offsets) {
         if (offsets.values().stream().anyMatch(Committed::isShare)) {
-            Map<At, ShareState> states = new LinkedHashMap<>();
+            Map<PartitionName, ShareState> states = new LinkedHashMap<>();
             offsets.forEach((at, offset) -> states.put(at, offset.shareState()));
             return onCoordinator(group, coordinator -> client.cluster().shares().write(coordinator, group, states));
         }

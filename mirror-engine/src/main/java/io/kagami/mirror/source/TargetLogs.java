@@ -1,9 +1,9 @@
 package io.kagami.mirror.source;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.status.TargetLog;
 import io.kagami.protocol.client.Connection;
 import io.kagami.protocol.client.admin.AdminDriver;
@@ -32,7 +32,7 @@ public final class TargetLogs {
     private static final Limits<TopicPartition> LIMITS = Limits.keys(500);
     private static final int TIMEOUT_MS = 15_000;
 
-    private record Lookup<T>(At at, CompletableFuture<T> result) {}
+    private record Lookup<T>(PartitionName at, CompletableFuture<T> result) {}
 
     /** Sends the requests for some partitions of one leader. The function throws the error of a partition. */
     private interface Round<T> {
@@ -50,16 +50,17 @@ public final class TargetLogs {
     }
 
     /** From the leader in the last metadata. */
-    public CompletableFuture<TargetLog> read(At partition) {
+    public CompletableFuture<TargetLog> read(PartitionName partition) {
         return Stages.of(result -> logs.add(new Lookup<>(partition, result)));
     }
 
-    public CompletableFuture<Long> highWatermark(At partition) {
+    public CompletableFuture<Long> highWatermark(PartitionName partition) {
         return Stages.of(result -> watermarks.add(new Lookup<>(partition, result)));
     }
 
     /** On the caller's connection, so that the broker serves it after the requests before it. The function throws the error of a partition. */
-    public CompletableFuture<Function<At, Long>> highWatermarks(Connection connection, List<At> partitions) {
+    public CompletableFuture<Function<PartitionName, Long>> highWatermarks(
+            Connection connection, List<PartitionName> partitions) {
         return client.send(
                         connection::send,
                         client.cluster().listOffsets(topicPartitions(partitions), OffsetQuery.HIGH_WATERMARK))
@@ -130,13 +131,13 @@ public final class TargetLogs {
                 .toList();
     }
 
-    public CompletableFuture<Void> deleteRecords(int leader, At at, long beforeOffset) {
+    public CompletableFuture<Void> deleteRecords(int leader, PartitionName at, long beforeOffset) {
         return client.send(leader, LogCalls.deleteRecords(topicPartition(at), beforeOffset, TIMEOUT_MS))
                 .thenApply(
                         result -> TargetClient.value(ApiKeys.DELETE_RECORDS, result, AclOperation.DELETE, at.topic()));
     }
 
-    public static <T> T require(Map<At, T> response, At at) {
+    public static <T> T require(Map<PartitionName, T> response, PartitionName at) {
         T found = response.get(at);
         if (found == null) {
             throw new Refused(Errors.UNKNOWN_SERVER_ERROR.code(), "the target's response omits the partition");
@@ -144,11 +145,11 @@ public final class TargetLogs {
         return found;
     }
 
-    static TopicPartition topicPartition(At at) {
+    static TopicPartition topicPartition(PartitionName at) {
         return new TopicPartition(at.topic(), at.partition());
     }
 
-    static List<TopicPartition> topicPartitions(Collection<At> partitions) {
+    static List<TopicPartition> topicPartitions(Collection<PartitionName> partitions) {
         return partitions.stream().map(TargetLogs::topicPartition).toList();
     }
 }

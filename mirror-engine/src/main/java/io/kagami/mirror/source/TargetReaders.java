@@ -1,12 +1,12 @@
 package io.kagami.mirror.source;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
 import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.SourceMembers.Members;
 import java.util.HashMap;
 import java.util.List;
@@ -49,10 +49,10 @@ public final class TargetReaders {
     }
 
     private void send(List<Lookup> batch) {
-        Set<At> partitions = batch.stream()
+        Set<PartitionName> partitions = batch.stream()
                 .map(Lookup::topic)
-                .flatMap(topic ->
-                        IntStream.range(0, topic.partitions()).mapToObj(number -> new At(topic.name(), number)))
+                .flatMap(topic -> IntStream.range(0, topic.partitions())
+                        .mapToObj(number -> new PartitionName(topic.name(), number)))
                 .collect(Collectors.toSet());
         SourceGroups.Query query = new SourceGroups.Query(ALL, Set.of(), List.of(), partitions, true);
         Listing listing = new Listing();

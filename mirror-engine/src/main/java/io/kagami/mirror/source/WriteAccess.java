@@ -3,7 +3,7 @@ package io.kagami.mirror.source;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.log.core.ProducerAlias;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
 import io.kagami.protocol.status.Notice;
@@ -37,7 +37,7 @@ public final class WriteAccess {
                 .append(0, new byte[0], new byte[0])
                 .build();
         ProduceCall call = new ProduceCall();
-        topics.forEach(topic -> call.add(new At(topic, NO_PARTITION), Uuid.ZERO_UUID, batch.duplicate()));
+        topics.forEach(topic -> call.add(new PartitionName(topic, NO_PARTITION), Uuid.ZERO_UUID, batch.duplicate()));
         return client.metadata(topics.get(0))
                 .thenCompose(metadata -> client.send(
                         client.cluster().leader(topics.get(0), 0).node(),

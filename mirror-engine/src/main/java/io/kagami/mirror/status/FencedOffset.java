@@ -1,8 +1,8 @@
 package io.kagami.mirror.status;
 
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.GroupRules;
-import io.kagami.mirror.core.group.GroupRules.There;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 
@@ -16,10 +16,15 @@ import io.kagami.mirror.ports.MirrorPartition;
  * @param evenIfSubscribed whether it also applies while a live member subscribes to the topic
  */
 public record FencedOffset(
-        MirrorPartition partition, long action, long expected, long offset, There original, boolean evenIfSubscribed) {
+        MirrorPartition partition,
+        long action,
+        long expected,
+        long offset,
+        GroupPosition original,
+        boolean evenIfSubscribed) {
     /** The partition as consumer groups identify it. */
-    public At at() {
-        return new At(partition.topic(), partition.partition());
+    public PartitionName at() {
+        return new PartitionName(partition.topic(), partition.partition());
     }
 
     /** The offsets that a group may have in this log. */

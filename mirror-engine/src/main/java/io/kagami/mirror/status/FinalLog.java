@@ -1,8 +1,8 @@
 package io.kagami.mirror.status;
 
 import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.GroupRules;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import java.util.Optional;
 
@@ -25,7 +25,7 @@ public record FinalLog(
     }
 
     /** The partition as consumer groups identify it. */
-    public At at() {
-        return new At(id.topic(), id.partition());
+    public PartitionName at() {
+        return new PartitionName(id.topic(), id.partition());
     }
 }

@@ -1,6 +1,6 @@
 package io.kagami.mirror.status;
 
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.status.Notice;
 import java.util.Collections;
 import java.util.List;
@@ -46,7 +46,7 @@ public record StatusSnapshot(Map<String, List<PartitionStatus>> byTopic, List<No
     }
 
     /** Builds an index for lookups by partition. */
-    public Map<At, PartitionStatus> byPartition() {
+    public Map<PartitionName, PartitionStatus> byPartition() {
         return all().collect(Collectors.toMap(status -> status.id().at(), Function.identity()));
     }
 }

@@ -1,6 +1,7 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.loop.MirrorExecutor;
@@ -65,7 +66,7 @@ record AcceptancePreview(MirrorContext mirror, SourceCluster source, PartitionLe
 
     private void count(LocalTopic topic, Consumer<Notice> then) {
         Consumer<String> failed = reason -> then.accept(StatusCode.ACCEPT_NOT_COUNTED.of(reason));
-        if (!mirror.cluster().hasFormat9()) {
+        if (!mirror.cluster().supports(Feature.LAST_COPY)) {
             failed.accept("a node runs an earlier release");
             return;
         }

@@ -2,8 +2,8 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.protocol.platform.Tasks;
@@ -108,10 +108,10 @@ final class ChangelogOwners {
     }
 
     private CompletableFuture<Boolean> readOffsets(String group) {
-        List<At> partitions = mirror.cluster().topicsOf(mirror.name()).stream()
+        List<PartitionName> partitions = mirror.cluster().topicsOf(mirror.name()).stream()
                 .flatMap(topic -> mirror.partitionsOf(topic).stream())
                 .filter(id -> !synced.isAbsent(new SyncedOffsets.Key(group, id.topicId(), id.partition())))
-                .map(id -> new At(id.topic(), id.partition()))
+                .map(id -> new PartitionName(id.topic(), id.partition()))
                 .toList();
         return new Flow(mirror.executor())
                 .on(mirror.groups().standing(group, partitions))

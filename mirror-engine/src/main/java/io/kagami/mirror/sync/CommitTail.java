@@ -1,10 +1,10 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.Piece;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.SourceConnections;
 import java.util.Collection;
 import java.util.HashMap;
@@ -29,7 +29,7 @@ public final class CommitTail {
     /** A group and a topic count as one entry for each 256 characters of the group ID. Beyond this, the tail has a gap. */
     private static final int ENTRIES_MAX = 150_000;
 
-    private record Transaction(At partition, long producerId) {}
+    private record Transaction(PartitionName partition, long producerId) {}
 
     private record Commit(String group, String topic) {}
 
@@ -40,7 +40,7 @@ public final class CommitTail {
     private final Map<Transaction, Set<Commit>> open = new HashMap<>();
 
     private Set<Commit> committed = new HashSet<>();
-    private Map<String, Map<At, There>> shareOffsets = new HashMap<>();
+    private Map<String, Map<PartitionName, GroupPosition>> shareOffsets = new HashMap<>();
     private final ShareSync.Listener shareListener = (group, at, value) ->
             shareOffsets.computeIfAbsent(group, any -> new HashMap<>()).put(at, value);
     /** They are read twice, because a group coordinator shows a commit only a moment after its log does. */
@@ -68,7 +68,7 @@ public final class CommitTail {
      *
      * @param piece null unless the batch is transactional
      */
-    public void onBatch(At partition, Piece piece, Collection<OffsetRecord> records) {
+    public void onBatch(PartitionName partition, Piece piece, Collection<OffsetRecord> records) {
         Transaction transaction = piece == null ? null : new Transaction(partition, piece.producerId());
         for (OffsetRecord record : records) {
             if (mirror.cluster().topic(record.at().topic()).isPresent()) {
@@ -126,8 +126,8 @@ public final class CommitTail {
     }
 
     /** What the syncs have read of share groups since the last call, by group. Kafka does not write that to {@code __consumer_offsets}. */
-    public Map<String, Map<At, There>> takeShareOffsets() {
-        Map<String, Map<At, There>> taken = shareOffsets;
+    public Map<String, Map<PartitionName, GroupPosition>> takeShareOffsets() {
+        Map<String, Map<PartitionName, GroupPosition>> taken = shareOffsets;
         shareOffsets = new HashMap<>();
         return taken;
     }

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.config.ConfigRules.Action;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.EffectiveConfigs;
@@ -440,7 +441,7 @@ public final class ConfigSync {
         private Map<String, String> placeholders(DestinationConfigs destination) {
             Map<String, String> changes = new HashMap<>(RetentionRules.placeholders(destination));
             if (!changes.isEmpty()
-                    && mirror.cluster().hasFormat9()
+                    && mirror.cluster().supports(Feature.LAST_COPY)
                     && !destination.overrides().containsKey(RetentionRules.ACCEPTED)) {
                 changes.put(RetentionRules.ACCEPTED, RetentionRules.encodeAccepted(destination::value));
             }
@@ -471,7 +472,7 @@ public final class ConfigSync {
             if (unmarked.deleted()) {
                 markers.put(RetentionRules.START_HELD, "true");
             }
-            if (unmarked.compacted() && mirror.cluster().hasFormat9()) {
+            if (unmarked.compacted() && mirror.cluster().supports(Feature.LAST_COPY)) {
                 markers.put(RetentionRules.COMPACTION_HELD, "true");
             }
             return markers;

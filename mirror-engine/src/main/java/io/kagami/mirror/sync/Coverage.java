@@ -1,9 +1,10 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -46,7 +47,7 @@ final class Coverage {
     private final LongSupplier clock;
 
     /** The offsets of the running sync. */
-    private final Map<SyncedOffsets.Key, There> reading = new HashMap<>();
+    private final Map<SyncedOffsets.Key, GroupPosition> reading = new HashMap<>();
     /** What the syncs since the last round have found; null if none has ended. */
     private Batch waiting;
 
@@ -54,7 +55,7 @@ final class Coverage {
     private long observedAtMs;
 
     private static final class Batch {
-        private final Map<SyncedOffsets.Key, There> offsets = new HashMap<>();
+        private final Map<SyncedOffsets.Key, GroupPosition> offsets = new HashMap<>();
         private final Map<Uuid, Long> syncedAtMs = new HashMap<>();
         private boolean anyComplete;
         private boolean anyPartial;
@@ -77,13 +78,13 @@ final class Coverage {
         this.observedAtMs = mirror.executor().elapsedMs();
     }
 
-    void onRead(SyncedOffsets.Key key, There value) {
+    void onRead(SyncedOffsets.Key key, GroupPosition value) {
         if (busy || isNew(key, value)) {
             reading.put(key, value);
         }
     }
 
-    private boolean isNew(SyncedOffsets.Key key, There value) {
+    private boolean isNew(SyncedOffsets.Key key, GroupPosition value) {
         return store.history(key).filter(history -> history.endsWith(value)).isEmpty();
     }
 
@@ -92,7 +93,7 @@ final class Coverage {
      * @param complete whether the sync was one of all groups
      */
     void onSynced(Map<String, Long> syncedAtMs, boolean complete) {
-        if (mirror.cluster().hasFormat8()) {
+        if (mirror.cluster().supports(Feature.FAILOVER_OPTIONS)) {
             waiting = waiting == null ? new Batch() : waiting;
             waiting.offsets.putAll(reading);
             waiting.anyComplete |= complete;

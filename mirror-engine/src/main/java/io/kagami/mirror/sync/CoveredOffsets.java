@@ -2,13 +2,13 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.FinalLog;
@@ -171,14 +171,14 @@ public final class CoveredOffsets {
                 Shortfall shortfall = round.shortfall(
                         topic.topicId(), i, progress.get(topic.topicId()).get(i));
                 if (shortfall != null) {
-                    names.add(name(new At(topic.name(), i), shortfall));
+                    names.add(name(new PartitionName(topic.name(), i), shortfall));
                 }
             }
         }
         return Texts.named(names, name -> name);
     }
 
-    private static String name(At at, Shortfall shortfall) {
+    private static String name(PartitionName at, Shortfall shortfall) {
         return at.topic() + "-" + at.partition() + " (" + shortfall.text() + ")";
     }
 
@@ -229,7 +229,7 @@ public final class CoveredOffsets {
     /** Whether a group that resumes at this offset may skip work, although all partitions have passed the chosen round. */
     private boolean isUncovered(Optional<StopChoice> choice, SyncedOffsets.Key key, SyncedOffset last, long offset) {
         long covered = choice.flatMap(chosen -> store.history(key).flatMap(history -> history.at(chosen.round())))
-                .map(There::offset)
+                .map(GroupPosition::offset)
                 .orElse(-1L);
         long resumed = Math.max(offset, store.paddingEnd(key.topicId(), key.partition()));
         return last.state() != SyncedOffset.State.GONE && covered < Math.min(last.sourceOffset(), resumed);
@@ -345,7 +345,7 @@ public final class CoveredOffsets {
     }
 
     /** The offset to which the topic's failover sets a group back, unless that has moved to this cluster. */
-    Optional<There> target(String topic, SyncedOffsets.Key key) {
+    Optional<GroupPosition> target(String topic, SyncedOffsets.Key key) {
         return mirror.cluster()
                 .topic(topic)
                 .flatMap(this::choice)

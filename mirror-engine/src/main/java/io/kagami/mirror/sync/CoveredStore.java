@@ -2,7 +2,7 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -133,10 +133,10 @@ final class CoveredStore {
     }
 
     /** Begins a round with the offsets that have changed. */
-    void addRound(Map<SyncedOffsets.Key, There> offsets, long readAtMs, Map<Uuid, Long> syncedAtMs) {
+    void addRound(Map<SyncedOffsets.Key, GroupPosition> offsets, long readAtMs, Map<Uuid, Long> syncedAtMs) {
         long id = ++lastId;
         List<Long> ids = rounds.all().stream().map(SyncRound::id).toList();
-        Map<Row, Map<Integer, There>> byRow = new HashMap<>();
+        Map<Row, Map<Integer, GroupPosition>> byRow = new HashMap<>();
         offsets.forEach((key, value) ->
                 byRow.computeIfAbsent(Row.of(key), any -> new HashMap<>()).put(key.partition(), value));
         byRow.forEach((row, values) -> {
@@ -147,7 +147,7 @@ final class CoveredStore {
         rounds.add(id, readAtMs, syncedAtMs);
     }
 
-    private void add(Row row, Map<Integer, There> values, long id, NavigableSet<Long> kept) {
+    private void add(Row row, Map<Integer, GroupPosition> values, long id, NavigableSet<Long> kept) {
         Map<Integer, OffsetHistory> partitions =
                 ofTopic(row.topicId()).computeIfAbsent(row.group(), any -> new TreeMap<>());
         long before = metadata(partitions);
@@ -156,8 +156,8 @@ final class CoveredStore {
                 .sum();
         boolean fits = before + added <= ROW_METADATA_MAX && metadata + added <= METADATA_MAX;
         values.forEach((partition, read) -> {
-            There value =
-                    new There(read.offset(), read.leaderEpoch(), fits ? Objects.toString(read.metadata(), "") : "");
+            GroupPosition value = new GroupPosition(
+                    read.offset(), read.leaderEpoch(), fits ? Objects.toString(read.metadata(), "") : "");
             partitions.compute(
                     partition,
                     (any, history) -> history == null ? OffsetHistory.of(id, value) : history.with(id, value, kept));
@@ -180,7 +180,8 @@ final class CoveredStore {
     void fix(SyncedOffsets.Key key, long offset) {
         Map<Integer, OffsetHistory> partitions =
                 ofTopic(key.topicId()).computeIfAbsent(key.group(), any -> new TreeMap<>());
-        OffsetHistory replaced = partitions.put(key.partition(), OffsetHistory.of(0, new There(offset, -1, "")));
+        OffsetHistory replaced =
+                partitions.put(key.partition(), OffsetHistory.of(0, new GroupPosition(offset, -1, "")));
         metadata -= replaced == null ? 0 : metadata(Map.of(key.partition(), replaced));
         changedRows.add(Row.of(key));
     }

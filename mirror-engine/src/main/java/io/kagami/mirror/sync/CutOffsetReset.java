@@ -1,9 +1,10 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.GroupOffsets;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.GroupRules;
-import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.group.SyncedOffset.State;
@@ -11,7 +12,6 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
@@ -47,7 +47,7 @@ final class CutOffsetReset {
     private final OffsetCommits commits;
     private final Map<Row, GroupOffsets> cut = new HashMap<>();
     private final Predicate<MirrorPartition> isNew;
-    private final Map<String, Map<At, Change>> deletions = new TreeMap<>();
+    private final Map<String, Map<PartitionName, Change>> deletions = new TreeMap<>();
     private final Set<String> unset = new TreeSet<>();
     private final Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
     private String problem;
@@ -103,7 +103,7 @@ final class CutOffsetReset {
                 new SyncedOffsets.Key(row.group(), log.id().topicId(), log.id().partition());
         SyncedOffset last = synced.get(key);
         GroupOffsets atCut = cut.getOrDefault(row, new GroupOffsets(row.group(), row.topic(), false, Map.of()));
-        There kept = atCut.offsets().get(log.id().partition());
+        GroupPosition kept = atCut.offsets().get(log.id().partition());
         long current = standing.offset(log.at());
         boolean share = standing.isShare();
         boolean follows =
@@ -113,12 +113,17 @@ final class CutOffsetReset {
         if (!follows || (hasMoved && !atCut.transactional())) {
             if (current > log.mirroredEnd()) {
                 Committed own = standing.offsets().get(log.at());
-                set(row, log, current, log.mirroredEnd(), new There(own.offset(), own.leaderEpoch(), own.metadata()));
+                set(
+                        row,
+                        log,
+                        current,
+                        log.mirroredEnd(),
+                        new GroupPosition(own.offset(), own.leaderEpoch(), own.metadata()));
             }
         } else if (kept != null || isNew.test(log.id()) || share) {
             // Without an offset, a share group would start at the log end by default.
-            There found = kept == null ? new There(0, -1, "") : kept;
-            There target =
+            GroupPosition found = kept == null ? new GroupPosition(0, -1, "") : kept;
+            GroupPosition target =
                     share ? ShareState.parse(found.offset(), found.metadata()).toOffset() : found;
             set(row, log, current, range.clamp(Math.min(target.offset(), log.mirroredEnd())), target);
             toStore.put(key, new SyncedOffset(target.offset(), State.SYNCED));
@@ -134,7 +139,7 @@ final class CutOffsetReset {
     }
 
     /** An equal offset is committed too, because Kafka Streams keeps its stream time in the metadata. */
-    private void set(Row row, FinalLog log, long current, long offset, There original) {
+    private void set(Row row, FinalLog log, long current, long offset, GroupPosition original) {
         commits.add(
                 row.group(),
                 new FencedOffset(log.id(), log.action(), current, offset, original, true),

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.HeldRecords;
@@ -9,7 +10,6 @@ import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions;
@@ -110,7 +110,7 @@ public final class FailoverChanges {
     }
 
     /** As last read, or -1. */
-    private long sourceOffset(String group, At at) {
+    private long sourceOffset(String group, PartitionName at) {
         return mirror.cluster()
                 .topic(at.topic())
                 .map(topic -> synced.get(new SyncedOffsets.Key(group, topic.topicId(), at.partition())))
@@ -188,13 +188,13 @@ public final class FailoverChanges {
     private void deleteDestinationOnly(
             List<String> topics, Map<String, Standing> standings, Map<String, String> problems, Runnable done) {
         leaders.statuses(topics, statuses -> {
-            Map<At, PartitionStatus> partitions = statuses.byPartition();
+            Map<PartitionName, PartitionStatus> partitions = statuses.byPartition();
             Windows.run(
                     List.copyOf(standings.keySet()),
                     DELETES_IN_FLIGHT,
                     (group, next) -> {
                         Standing standing = standings.get(group);
-                        Map<At, Change> deletions = new HashMap<>();
+                        Map<PartitionName, Change> deletions = new HashMap<>();
                         standing.offsets().forEach((at, committed) -> {
                             if (sourceOffset(group, at) < 0
                                     && !standing.subscribed().contains(at.topic())) {
@@ -220,7 +220,8 @@ public final class FailoverChanges {
                 .orElse(-1);
     }
 
-    private void delete(String group, Map<At, Change> deletions, Map<String, String> problems, Runnable next) {
+    private void delete(
+            String group, Map<PartitionName, Change> deletions, Map<String, String> problems, Runnable next) {
         if (deletions.isEmpty()) {
             next.run();
             return;

@@ -2,10 +2,10 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetGroups;
@@ -103,8 +103,9 @@ final class ForgottenTopics {
                 mirror.onLoop(
                         onSource.offsets(group),
                         offsets -> {
-                            reader.committedOnSource =
-                                    offsets.keySet().stream().map(At::topic).collect(Collectors.toSet());
+                            reader.committedOnSource = offsets.keySet().stream()
+                                    .map(PartitionName::topic)
+                                    .collect(Collectors.toSet());
                             reader.recheckAtMs = mirror.executor().elapsedMs() + RECHECK_MS;
                         },
                         // The sync of the same offsets reports the failure.

@@ -2,12 +2,12 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.FinalLog;
@@ -31,9 +31,9 @@ record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
     private static final Logger LOG = LoggerFactory.getLogger(GapOffsets.class);
 
     /** The stops of some partitions that have an offset gap. */
-    record Ranges(Map<At, StopReport> stops) {
+    record Ranges(Map<PartitionName, StopReport> stops) {
         /** The offset without the gap, which is the one to compare with the source's. */
-        long withoutGap(At at, long offset) {
+        long withoutGap(PartitionName at, long offset) {
             StopReport stop = stops.get(at);
             return stop == null || offset > stop.marks().endOffset()
                     ? offset
@@ -52,18 +52,18 @@ record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
             return;
         }
         leaders.stopReports(skipping, reports -> {
-            Map<At, StopReport> stops = new HashMap<>();
+            Map<PartitionName, StopReport> stops = new HashMap<>();
             reports.stream()
                     .filter(report -> report.position() != null && report.marks() != null)
-                    .forEach(report ->
-                            stops.put(new At(report.id().topic(), report.id().partition()), report));
+                    .forEach(report -> stops.put(
+                            new PartitionName(report.id().topic(), report.id().partition()), report));
             then.accept(new Ranges(stops));
         });
     }
 
     /** It must follow all other changes that a stop makes to the offsets. */
     CompletableFuture<Void> pass(List<FinalLog> all) {
-        Map<At, List<FinalLog>> logs = all.stream()
+        Map<PartitionName, List<FinalLog>> logs = all.stream()
                 .filter(log -> log.range().isPresent()
                         && mirror.cluster()
                                 .topic(log.id().topic())
@@ -73,7 +73,7 @@ record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
         if (logs.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        Set<String> topics = logs.keySet().stream().map(At::topic).collect(Collectors.toSet());
+        Set<String> topics = logs.keySet().stream().map(PartitionName::topic).collect(Collectors.toSet());
         Flow flow = new Flow(mirror.executor());
         return flow.on(mirror.groups().standings(topics))
                 .thenCompose(groups -> {
@@ -88,7 +88,7 @@ record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
                 });
     }
 
-    private void add(String group, Standing standing, Map<At, List<FinalLog>> logs, OffsetCommits commits) {
+    private void add(String group, Standing standing, Map<PartitionName, List<FinalLog>> logs, OffsetCommits commits) {
         if (!mirror.config().syncs().groups().matches(group)) {
             return;
         }
@@ -96,7 +96,8 @@ record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
             for (FinalLog log : logs.getOrDefault(at, List.of())) {
                 long passed = log.range().orElseThrow().highWatermark();
                 if (current.offset() >= log.mirroredEnd() && current.offset() < passed) {
-                    There original = new There(current.offset(), current.leaderEpoch(), current.metadata());
+                    GroupPosition original =
+                            new GroupPosition(current.offset(), current.leaderEpoch(), current.metadata());
                     commits.add(
                             group,
                             new FencedOffset(

@@ -2,13 +2,13 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.FencedOffset;
@@ -51,7 +51,7 @@ public final class GroupComparison {
      */
     public record Row(
             String group,
-            At at,
+            PartitionName at,
             long offset,
             SyncedOffset last,
             long ageMs,
@@ -151,15 +151,15 @@ public final class GroupComparison {
     private List<Row> rows(
             Map<String, Uuid> ids,
             Map<String, Standing> groups,
-            Map<At, PartitionStatus> statuses,
+            Map<PartitionName, PartitionStatus> statuses,
             Set<String> forwarded,
             GapOffsets.Ranges ranges) {
-        Map<String, Set<At>> partitions = new HashMap<>();
+        Map<String, Set<PartitionName>> partitions = new HashMap<>();
         groups.forEach((group, standing) ->
                 partitions.put(group, new HashSet<>(standing.offsets().keySet())));
         ids.forEach((topic, id) -> synced.forEach(id, (key, last) -> partitions
                 .computeIfAbsent(key.group(), group -> new HashSet<>())
-                .add(new At(topic, key.partition()))));
+                .add(new PartitionName(topic, key.partition()))));
         Map<String, StartOffsets> starts = new HashMap<>();
         ids.keySet()
                 .forEach(topic -> starts.put(
@@ -169,7 +169,7 @@ public final class GroupComparison {
             Standing standing = groups.getOrDefault(group, Standing.NONE);
             // Once for each group: matching the longest ID takes milliseconds.
             boolean selected = mirror.config().syncs().groups().matches(group);
-            for (At at : all) {
+            for (PartitionName at : all) {
                 SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
                 SyncedOffset last = synced.get(key);
                 long offset = offsetAfterStop(statuses.get(at), at, standing, last);
@@ -220,7 +220,7 @@ public final class GroupComparison {
     }
 
     /** A stop advances a clamped offset over the records that have arrived since the sync. For an active topic, this predicts the result. */
-    private long offsetAfterStop(PartitionStatus status, At at, Standing standing, SyncedOffset last) {
+    private long offsetAfterStop(PartitionStatus status, PartitionName at, Standing standing, SyncedOffset last) {
         long offset = standing.offset(at);
         if (offset < 0
                 || status == null
@@ -255,7 +255,7 @@ public final class GroupComparison {
     private static String text(List<Row> ofGroup) {
         Row first = ofGroup.stream()
                 .min(Comparator.comparing(
-                        Row::at, Comparator.comparing(At::topic).thenComparingInt(At::partition)))
+                        Row::at, Comparator.comparing(PartitionName::topic).thenComparingInt(PartitionName::partition)))
                 .orElseThrow();
         boolean onSource = first.last() != null && first.difference() != GroupDifference.GONE;
         return Printable.of(first.group()) + " (" + first.at().topic() + "-"

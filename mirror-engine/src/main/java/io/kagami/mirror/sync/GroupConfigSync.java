@@ -2,6 +2,7 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroupConfigs;
@@ -136,7 +137,7 @@ final class GroupConfigSync {
 
     /** The marks are stored, so that a failover names these groups without the source. */
     private CompletableFuture<Void> markDeadLetters(Set<String> read, Set<String> withQueue) {
-        if (read.isEmpty() || !mirror.cluster().hasFormat8()) {
+        if (read.isEmpty() || !mirror.cluster().supports(Feature.GROUP_PROTOCOLS)) {
             return CompletableFuture.completedFuture(null);
         }
         Map<SyncedOffsets.Key, Long> marks = new HashMap<>();

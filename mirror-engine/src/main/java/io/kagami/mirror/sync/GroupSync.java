@@ -3,10 +3,11 @@ package io.kagami.mirror.sync;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.GroupRules;
-import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.group.GroupRules.Verdict;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
@@ -14,7 +15,6 @@ import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions.Position;
@@ -95,7 +95,7 @@ final class GroupSync {
     record Trigger(long sinceMs, long untilMs, Set<String> topics, SourceConnections connections) {}
 
     /** One offset that was read from the source. */
-    private record Item(SyncedOffsets.Key key, At at, There source) {
+    private record Item(SyncedOffsets.Key key, PartitionName at, GroupPosition source) {
         boolean isShare() {
             return ShareState.isIn(source.metadata());
         }
@@ -309,7 +309,7 @@ final class GroupSync {
 
         private final Consumer<Round> ended;
         /** For each group of {@link #only} that was read, the partitions for which the destination lacks the source's offset. */
-        private final Map<String, Set<At>> inexact = new HashMap<>();
+        private final Map<String, Set<PartitionName>> inexact = new HashMap<>();
 
         /** The offsets of {@link #only} that are beyond the mirrored records. */
         private final List<Item> clamped = new ArrayList<>();
@@ -317,13 +317,13 @@ final class GroupSync {
         /** Those of them that are also beyond the source's records. */
         private final Set<SyncedOffsets.Key> outOfRange = new HashSet<>();
 
-        private final Set<At> notMirrored = new HashSet<>();
+        private final Set<PartitionName> notMirrored = new HashSet<>();
         private final long startedAtMs = mirror.executor().elapsedMs();
         private final TopicSelector selected = mirror.config().syncs().groups();
-        private final Set<At> mirrored = new HashSet<>();
+        private final Set<PartitionName> mirrored = new HashSet<>();
         private final Map<String, Uuid> topics = new HashMap<>();
         /** The partitions for which each selected group had an offset on the source. */
-        private final Map<String, List<At>> known = new HashMap<>();
+        private final Map<String, List<PartitionName>> known = new HashMap<>();
 
         private final GroupProblems problems = new GroupProblems();
         private final Set<String> denied = new TreeSet<>();
@@ -333,7 +333,7 @@ final class GroupSync {
         /** The long group IDs that are stored or were admitted in this round. */
         private final Set<String> longIds = new HashSet<>();
 
-        private final Map<At, Position> logsAtStart = new HashMap<>();
+        private final Map<PartitionName, Position> logsAtStart = new HashMap<>();
 
         /** The groups for which the source has returned an offset, or an error, that had no row or was gone. */
         private final Set<String> appeared = new HashSet<>();
@@ -358,14 +358,14 @@ final class GroupSync {
             for (LocalTopic topic : unused) {
                 topics.put(topic.name(), topic.topicId());
                 for (int partition = 0; partition < topic.partitions(); partition++) {
-                    mirrored.add(new At(topic.name(), partition));
+                    mirrored.add(new PartitionName(topic.name(), partition));
                 }
             }
             Set<Uuid> all = mirror.cluster().topicsOf(mirror.name()).stream()
                     .map(LocalTopic::topicId)
                     .collect(Collectors.toSet());
             for (LogStatus part : statuses) {
-                At at = part.id().at();
+                PartitionName at = part.id().at();
                 if (part.mirroring()) {
                     mirrored.add(at);
                     part.log().ifPresent(log -> logsAtStart.put(at, log));
@@ -381,7 +381,7 @@ final class GroupSync {
                 return;
             }
             topics.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
-                At at = new At(topic, key.partition());
+                PartitionName at = new PartitionName(topic, key.partition());
                 if (last.state() != State.GONE && mirrored.contains(at)) {
                     known.computeIfAbsent(key.group(), group -> new ArrayList<>())
                             .add(at);
@@ -433,7 +433,7 @@ final class GroupSync {
             return true;
         }
 
-        private void notMirroring(At at) {
+        private void notMirroring(PartitionName at) {
             notMirrored.add(at);
             problems.postponed(at.topic(), at.topic() + "-" + at.partition() + " was not mirroring");
         }
@@ -530,7 +530,7 @@ final class GroupSync {
                         || offsets.committed().keySet().stream().anyMatch(at -> synced.isAbsent(key(group, at)))) {
                     appeared.add(group);
                 }
-                for (At at : known.getOrDefault(group, List.of())) {
+                for (PartitionName at : known.getOrDefault(group, List.of())) {
                     SyncedOffset last =
                             offsets.has(at) || hidden.contains(at.topic()) ? null : synced.get(key(group, at));
                     if (last != null) {
@@ -616,7 +616,7 @@ final class GroupSync {
             return unchanged;
         }
 
-        private void onError(String group, At at, Errors error) {
+        private void onError(String group, PartitionName at, Errors error) {
             String offset = "the offset of group " + Printable.of(group) + " for " + at.topic() + "-" + at.partition();
             if (error == Errors.UNSTABLE_OFFSET_COMMIT) {
                 problems.postponed(
@@ -636,7 +636,8 @@ final class GroupSync {
                     relevant,
                     READS_IN_FLIGHT,
                     (group, next) -> {
-                        Set<At> partitions = groups.get(group).committed().keySet();
+                        Set<PartitionName> partitions =
+                                groups.get(group).committed().keySet();
                         mirror.onLoop(
                                 mirror.groups().standing(group, partitions),
                                 standing -> {
@@ -657,14 +658,14 @@ final class GroupSync {
         }
 
         /** Requests the current status of the items' partitions. */
-        private void readStatuses(List<Item> items, Consumer<Map<At, PartitionStatus>> then) {
+        private void readStatuses(List<Item> items, Consumer<Map<PartitionName, PartitionStatus>> then) {
             leaders.statuses(
                     items.stream().map(item -> item.at().topic()).collect(Collectors.toSet()),
                     statuses -> then.accept(statuses.byPartition()));
         }
 
         /** Empty if the partition accepts no offsets at the moment. */
-        private Optional<Position> log(Item item, Map<At, PartitionStatus> statuses) {
+        private Optional<Position> log(Item item, Map<PartitionName, PartitionStatus> statuses) {
             Optional<Position> log = Optional.ofNullable(statuses.get(item.at()))
                     .filter(status -> status.phase() == Phase.MIRRORING
                             && status.id().topicId().equals(item.key().topicId()))
@@ -704,7 +705,7 @@ final class GroupSync {
         private void commit(
                 List<Item> items,
                 Map<String, Standing> standings,
-                Map<At, PartitionStatus> statuses,
+                Map<PartitionName, PartitionStatus> statuses,
                 long requestedAtMs,
                 Runnable next) {
             OffsetCommits commits = new OffsetCommits(mirror, leaders);
@@ -803,7 +804,7 @@ final class GroupSync {
             problems.failed("the synced offsets could not be stored: " + Texts.reason(failure));
         }
 
-        private SyncedOffsets.Key key(String group, At at) {
+        private SyncedOffsets.Key key(String group, PartitionName at) {
             return new SyncedOffsets.Key(group, topics.get(at.topic()), at.partition());
         }
 
@@ -834,7 +835,7 @@ final class GroupSync {
                 ended.accept(this);
                 return;
             }
-            Map<At, Position> logs = new HashMap<>(logsAtStart);
+            Map<PartitionName, Position> logs = new HashMap<>(logsAtStart);
             logs.keySet()
                     .removeIf(at -> unconfirmed.contains(at.topic())
                             || source.faults().isDenied(AclOperation.DESCRIBE, at.topic()));

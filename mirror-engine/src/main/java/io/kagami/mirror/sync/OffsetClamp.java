@@ -2,12 +2,12 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.GroupRules;
-import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.peer.PartitionLeaders;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -74,7 +74,7 @@ final class OffsetClamp {
         List<Request> requests = List.copyOf(waiting);
         waiting.clear();
         // A former leader's request can arrive after its successor's, so neither replaces the other.
-        Map<At, List<FinalLog>> logs = new HashMap<>();
+        Map<PartitionName, List<FinalLog>> logs = new HashMap<>();
         Map<String, Uuid> topics = new HashMap<>();
         requests.stream().flatMap(request -> request.logs().stream()).distinct().forEach(log -> {
             logs.computeIfAbsent(log.at(), at -> new ArrayList<>()).add(log);
@@ -114,7 +114,7 @@ final class OffsetClamp {
                     // Once for each group: matching the longest ID takes milliseconds.
                     Map<String, Boolean> selected = new HashMap<>();
                     topics.forEach((topic, id) -> synced.forEach(id, (key, last) -> {
-                        for (FinalLog log : logs.getOrDefault(new At(topic, key.partition()), List.of())) {
+                        for (FinalLog log : logs.getOrDefault(new PartitionName(topic, key.partition()), List.of())) {
                             decide(
                                     log,
                                     key,
@@ -152,7 +152,7 @@ final class OffsetClamp {
         boolean follows = !standing.subscribed().contains(part.id().topic()) && !part.neverAligned() && selected;
         long offset = GroupRules.atStop(last, current.offset(), follows, part.mirroredEnd(), log);
         ShareState share = current.shareState();
-        There back = covered.target(part.id().topic(), key)
+        GroupPosition back = covered.target(part.id().topic(), key)
                 .map(target -> current.isShare()
                         ? ShareState.parse(target.offset(), target.metadata()).toOffset()
                         : target)
@@ -169,7 +169,7 @@ final class OffsetClamp {
                     new FencedOffset(part.id(), part.action(), current.offset(), log.clamp(back.offset()), back, false),
                     applied -> unset.merge(part, applied ? -1 : 0, Integer::sum));
         } else if (back == null && (offset != current.offset() || share.endOffset() > log.highWatermark())) {
-            There original = new There(current.offset(), current.leaderEpoch(), current.metadata());
+            GroupPosition original = new GroupPosition(current.offset(), current.leaderEpoch(), current.metadata());
             commits.add(
                     key.group(),
                     new FencedOffset(part.id(), part.action(), current.offset(), offset, original, true),
@@ -178,7 +178,7 @@ final class OffsetClamp {
     }
 
     /** Whether a share group has acknowledged more above the same start offset since the covered round. */
-    private static boolean hasLaterRanges(ShareState share, There covered) {
+    private static boolean hasLaterRanges(ShareState share, GroupPosition covered) {
         return !share.ranges().isEmpty()
                 && covered.offset() == share.startOffset()
                 && !covered.metadata().equals(share.metadata());

@@ -2,10 +2,10 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.loop.Windows;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Retention;
 import io.kagami.mirror.ports.LocalGroups.Standing;
@@ -42,9 +42,10 @@ final class OffsetExpiry {
      * @param unsettled groups that may have offsets on the source although their rows do not say so
      * @param needsRoom whether a group coordinator has refused an offset for lack of memory
      */
-    record Listing(Map<String, Uuid> topics, Map<At, Position> logs, Set<String> unsettled, boolean needsRoom) {}
+    record Listing(
+            Map<String, Uuid> topics, Map<PartitionName, Position> logs, Set<String> unsettled, boolean needsRoom) {}
 
-    private record Offset(SyncedOffsets.Key key, At at) {}
+    private record Offset(SyncedOffsets.Key key, PartitionName at) {}
 
     private final MirrorContext mirror;
     private final SyncedGroups synced;
@@ -134,7 +135,8 @@ final class OffsetExpiry {
         void run(Runnable done) {
             listing.topics()
                     .forEach((topic, id) -> synced.forEach(
-                            id, (key, last) -> judge(new Offset(key, new At(topic, key.partition())), last)));
+                            id,
+                            (key, last) -> judge(new Offset(key, new PartitionName(topic, key.partition())), last)));
             groups.forEach((group, standing) -> standing.offsets().keySet().stream()
                     .map(at -> new Offset(
                             new SyncedOffsets.Key(group, listing.topics().get(at.topic()), at.partition()), at))
@@ -210,7 +212,9 @@ final class OffsetExpiry {
 
         /** An offset that the coordinator keeps loses its row too, and then counts as the destination's own. */
         private void send(
-                List<Offset> offsets, BiFunction<String, Map<At, Change>, CompletionStage<?>> call, Runnable done) {
+                List<Offset> offsets,
+                BiFunction<String, Map<PartitionName, Change>, CompletionStage<?>> call,
+                Runnable done) {
             Map<String, List<Offset>> byGroup = offsets.stream()
                     .collect(Collectors.groupingBy(offset -> offset.key().group()));
             Windows.run(

@@ -2,11 +2,11 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
@@ -44,13 +44,13 @@ final class OffsetWriteBack {
 
     private static final class Moved {
         private final Set<String> topics = new TreeSet<>();
-        private final Map<At, Committed> written = new HashMap<>();
+        private final Map<PartitionName, Committed> written = new HashMap<>();
         /** What the source had at the admission or at the last read, and the commits since then, whose outcome may be unknown. */
-        private final Map<At, Deque<Long>> expected = new HashMap<>();
+        private final Map<PartitionName, Deque<Long>> expected = new HashMap<>();
 
         private long retryAtMs;
 
-        void expect(At at, long offset) {
+        void expect(PartitionName at, long offset) {
             Deque<Long> offsets = expected.computeIfAbsent(at, any -> new ArrayDeque<>());
             offsets.remove(offset);
             offsets.add(offset);
@@ -194,15 +194,15 @@ final class OffsetWriteBack {
                 });
     }
 
-    private List<At> partitions(Moved moved) {
+    private List<PartitionName> partitions(Moved moved) {
         return moved.topics.stream()
                 .flatMap(name -> forwarded(name).stream())
                 .flatMap(topic -> mirror.partitionsOf(topic).stream())
-                .map(id -> new At(id.topic(), id.partition()))
+                .map(id -> new PartitionName(id.topic(), id.partition()))
                 .toList();
     }
 
-    private SyncedOffsets.Key key(String group, At at) {
+    private SyncedOffsets.Key key(String group, PartitionName at) {
         return new SyncedOffsets.Key(
                 group, mirror.cluster().topic(at.topic()).orElseThrow().topicId(), at.partition());
     }
@@ -213,8 +213,8 @@ final class OffsetWriteBack {
                 .filter(topic -> topic.isForwarded() && mirror.name().equals(topic.mirror()));
     }
 
-    private CompletableFuture<Void> commit(String group, Moved moved, Map<At, Committed> offsets) {
-        Map<At, Committed> changed = new HashMap<>(offsets);
+    private CompletableFuture<Void> commit(String group, Moved moved, Map<PartitionName, Committed> offsets) {
+        Map<PartitionName, Committed> changed = new HashMap<>(offsets);
         // After a stop, an offset may refer to records that the source does not have.
         changed.keySet()
                 .removeIf(
@@ -237,15 +237,16 @@ final class OffsetWriteBack {
     private CompletableFuture<Void> unlessForeign(
             String group,
             Moved moved,
-            Map<At, Committed> changed,
-            Function<Map<At, Long>, CompletableFuture<Void>> step) {
+            Map<PartitionName, Committed> changed,
+            Function<Map<PartitionName, Long>, CompletableFuture<Void>> step) {
         return onSource.offsets(group).thenCompose(current -> {
             findConflict(group, moved, changed, current);
             return hasConflict(group) ? CompletableFuture.completedFuture(null) : step.apply(current);
         });
     }
 
-    private void findConflict(String group, Moved moved, Map<At, Committed> changed, Map<At, Long> current) {
+    private void findConflict(
+            String group, Moved moved, Map<PartitionName, Committed> changed, Map<PartitionName, Long> current) {
         Map<SyncedOffsets.Key, SyncedOffset> foreign = new HashMap<>();
         changed.forEach((at, own) -> {
             if (current.containsKey(at) && !mayReplace(group, moved, at, current.get(at), own.offset())) {
@@ -265,7 +266,7 @@ final class OffsetWriteBack {
     }
 
     private CompletableFuture<Void> replace(
-            String group, Moved moved, Map<At, Committed> changed, Map<At, Long> current) {
+            String group, Moved moved, Map<PartitionName, Committed> changed, Map<PartitionName, Long> current) {
         changed.forEach((at, own) -> {
             moved.expect(at, current.getOrDefault(at, -1L));
             moved.expect(at, own.offset());
@@ -284,7 +285,7 @@ final class OffsetWriteBack {
      * A source offset below the stored one counts as somebody else's rewind, so the stored one must follow each commit. Otherwise a reset between
      * two syncs would pass for an older commit. The group's next step waits only for the store of its own rewind.
      */
-    private CompletableFuture<Void> storeWritten(String group, Map<At, Committed> written) {
+    private CompletableFuture<Void> storeWritten(String group, Map<PartitionName, Committed> written) {
         Map<SyncedOffsets.Key, SyncedOffset> lowered = new HashMap<>();
         written.forEach((at, own) -> {
             SyncedOffset last = synced.get(key(group, at));
@@ -324,7 +325,7 @@ final class OffsetWriteBack {
     }
 
     /** Without a mark, as before format 8, a predecessor's commits are only known to lie between the last synced offset and the group's own. */
-    private boolean mayReplace(String group, Moved moved, At at, long onSource, long own) {
+    private boolean mayReplace(String group, Moved moved, PartitionName at, long onSource, long own) {
         if (onSource == own || moved.expected.containsKey(at)) {
             return onSource == own || moved.expected.get(at).contains(onSource);
         }

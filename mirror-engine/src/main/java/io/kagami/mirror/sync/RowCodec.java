@@ -1,6 +1,6 @@
 package io.kagami.mirror.sync;
 
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
@@ -69,7 +69,7 @@ public final class RowCodec {
         return this;
     }
 
-    public RowCodec offset(There value) {
+    public RowCodec offset(GroupPosition value) {
         return varlong(value.offset()).varlong(value.leaderEpoch()).text(value.metadata());
     }
 
@@ -89,8 +89,8 @@ public final class RowCodec {
         return utf8.length == 0 ? "" : new String(utf8, StandardCharsets.UTF_8);
     }
 
-    public static There readOffset(ByteBuffer in) {
-        return new There(ByteUtils.readVarlong(in), ByteUtils.readVarint(in), readText(in));
+    public static GroupPosition readOffset(ByteBuffer in) {
+        return new GroupPosition(ByteUtils.readVarlong(in), ByteUtils.readVarint(in), readText(in));
     }
 
     public static <T> List<T> readList(ByteBuffer in, Function<ByteBuffer, T> element) {

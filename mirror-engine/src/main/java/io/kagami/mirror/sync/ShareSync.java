@@ -1,11 +1,11 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
@@ -43,7 +43,7 @@ final class ShareSync {
 
     /** Gets each offset of a share group that a round has read. */
     interface Listener {
-        void onOffset(String group, At at, There value);
+        void onOffset(String group, PartitionName at, GroupPosition value);
     }
 
     /** The group has processed everything from {@code start} to {@code end}. */
@@ -73,7 +73,7 @@ final class ShareSync {
         listeners.remove(listener);
     }
 
-    void onOffset(String group, At at, There value) {
+    void onOffset(String group, PartitionName at, GroupPosition value) {
         listeners.forEach(listener -> listener.onOffset(group, at, value));
     }
 
@@ -126,23 +126,28 @@ final class ShareSync {
     }
 
     /** Lacks the partitions whose end offset is not known. */
-    private CompletableFuture<Map<At, Long>> ends(Stream<At> partitions) {
+    private CompletableFuture<Map<PartitionName, Long>> ends(Stream<PartitionName> partitions) {
         List<SourceKey> keys = partitions
                 .distinct()
                 .flatMap(at ->
                         mirror.cluster().topic(at.topic()).map(topic -> SourceKey.of(topic, at.partition())).stream())
                 .toList();
         return Stages.of(result -> EndOffsets.read(source, keys, read -> {
-            Map<At, Long> ends = new HashMap<>();
+            Map<PartitionName, Long> ends = new HashMap<>();
             read.forEach((key, end) -> ends.compute(
-                    new At(key.topic(), key.partition()), (at, none) -> end.offset() < 0 ? null : end.offset()));
+                    new PartitionName(key.topic(), key.partition()),
+                    (at, none) -> end.offset() < 0 ? null : end.offset()));
             result.complete(ends);
         }));
     }
 
     /** A lag of 0 that is read after an end offset covers all records below it. While members acknowledge, Kafka's lag can be too low. */
     private CompletableFuture<Void> prove(
-            String group, Offsets offsets, Map<At, Long> ends, Map<String, Uuid> topicIds, boolean draining) {
+            String group,
+            Offsets offsets,
+            Map<PartitionName, Long> ends,
+            Map<String, Uuid> topicIds,
+            boolean draining) {
         if (!draining
                 || offsets.shares().entrySet().stream()
                         .noneMatch(row -> mayBeFinished(row.getValue(), ends.get(row.getKey())))) {
@@ -169,7 +174,7 @@ final class ShareSync {
     private void settle(
             String group,
             Offsets offsets,
-            Map<At, Long> ends,
+            Map<PartitionName, Long> ends,
             Map<String, Uuid> topicIds,
             Map<SyncedOffsets.Key, Long> repeats) {
         Set<SyncedOffsets.Key> unknown = new HashSet<>();

@@ -2,6 +2,7 @@ package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceGroups.Unsupported;
@@ -91,7 +92,7 @@ public final class UnsupportedGroups {
      */
     List<Notice> notices(Collection<String> topics, Set<String> unsyncedShares) {
         Map<String, Unsupported> waiting = new HashMap<>(groups);
-        if (!waiting.isEmpty() && mirror.cluster().hasFormat8()) {
+        if (!waiting.isEmpty() && mirror.cluster().supports(Feature.GROUP_PROTOCOLS)) {
             List<Set<String>> withOffsets =
                     topics.stream().map(name -> synced.groupsOf(List.of(name))).toList();
             waiting.entrySet()

@@ -1,7 +1,7 @@
 package io.kagami.mirror.sync;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.SyncedOffsets;
 import java.util.Collection;
 import java.util.HashMap;
@@ -24,7 +24,7 @@ final class UnsyncedShareGroups {
     private final Set<SyncedOffsets.Key> rows = new HashSet<>();
 
     /** The offsets that were absent when the current round read their groups. */
-    private final Map<SyncedOffsets.Key, At> inRound = new HashMap<>();
+    private final Map<SyncedOffsets.Key, PartitionName> inRound = new HashMap<>();
 
     UnsyncedShareGroups(MirrorContext mirror, SyncedGroups synced) {
         this.mirror = mirror;
@@ -36,8 +36,8 @@ final class UnsyncedShareGroups {
     }
 
     /** @param partitions all that the group consumes on the source */
-    void onRead(String group, Set<At> partitions) {
-        for (At at : partitions) {
+    void onRead(String group, Set<PartitionName> partitions) {
+        for (PartitionName at : partitions) {
             mirror.cluster()
                     .topic(at.topic())
                     // The receipt of a topic that is stopping may not be written yet.
@@ -54,7 +54,7 @@ final class UnsyncedShareGroups {
      * @param complete whether the round disproves what an earlier one found
      * @param notMirroring the mirror's partitions that the round could not sync
      */
-    void endRound(boolean complete, Predicate<At> notMirroring, Consumer<Throwable> failed, Runnable done) {
+    void endRound(boolean complete, Predicate<PartitionName> notMirroring, Consumer<Throwable> failed, Runnable done) {
         Map<SyncedOffsets.Key, Long> found = new HashMap<>();
         inRound.forEach((offset, at) -> {
             if (synced.isAbsent(offset) && (notMirroring.test(at) || rows.contains(offset.unsyncedShare()))) {

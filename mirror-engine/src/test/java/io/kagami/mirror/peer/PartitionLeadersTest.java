@@ -9,6 +9,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.TopicRole.Trigger;
@@ -20,7 +21,6 @@ import io.kagami.mirror.ports.BrokerPorts;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.mirror.status.StatusSnapshot;
@@ -125,8 +125,8 @@ class PartitionLeadersTest {
 
         assertThat(timeoutsMs).hasSize(2);
         assertThat(results).extracting(result -> result.error() == null).containsExactly(false, true, false, true);
-        assertThat(results.get(1).applied()).containsExactly(new At("t", 0));
-        assertThat(results.get(3).applied()).containsExactly(new At("t", 2));
+        assertThat(results.get(1).applied()).containsExactly(new PartitionName("t", 0));
+        assertThat(results.get(3).applied()).containsExactly(new PartitionName("t", 2));
     }
 
     @Test

@@ -21,6 +21,7 @@ import io.kagami.broker.net.Session;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.admission.ConfigAdmission;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.HeldRecords;
@@ -235,7 +236,7 @@ final class AlterConfigsHandler {
     private void rememberAccepted(TopicImage topic, Map<String, String> changes) {
         if (topic.mirror() != null
                 && !topic.mirrored()
-                && cluster.image().brokers().hasFormat9()
+                && cluster.image().brokers().supports(Feature.LAST_COPY)
                 && !topic.configs().containsKey(RetentionRules.ACCEPTED)
                 && changes.keySet().stream().anyMatch(RetentionRules.CLEANING_KEYS::contains)) {
             TopicKeys current = new TopicKeys(topic.configs(), TopicDefaults.of(cluster, options));

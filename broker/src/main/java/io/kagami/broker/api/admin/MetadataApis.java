@@ -3,6 +3,7 @@ package io.kagami.broker.api.admin;
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.mirror.config.admission.ConfigAdmission;
+import io.kagami.mirror.core.Feature;
 import java.util.Map;
 import java.util.function.BiPredicate;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -24,7 +25,7 @@ public final class MetadataApis {
         AlterConfigsHandler alterations = new AlterConfigsHandler(cluster, options, admission);
         ReassignmentsHandler reassignments = new ReassignmentsHandler(cluster);
         FeaturesHandler features = new FeaturesHandler(
-                cluster.nodeId(), () -> cluster.image().brokers().hasFormat8());
+                cluster.nodeId(), () -> cluster.image().brokers().supports(Feature.FORMAT_8));
 
         return Map.ofEntries(
                 Map.entry(ApiKeys.METADATA.id, metadata::metadata),

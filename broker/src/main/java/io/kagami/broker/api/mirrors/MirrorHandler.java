@@ -15,6 +15,7 @@ import io.kagami.broker.core.security.Access;
 import io.kagami.mirror.MirrorEngine;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.config.admission.ConfigAdmission;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.OperationRequest;
@@ -101,7 +102,7 @@ public final class MirrorHandler {
 
     CompletionStage<MirrorResponse> restore(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(PrivateApi.RESTORE_MIRROR_TOPICS, request, Permit.FORCE, Permit.DRY_RUN);
-        if (!cluster.image().brokers().tracksDamage()) {
+        if (!cluster.image().brokers().supports(Feature.OPERATIONS)) {
             throw new Refused(
                     Errors.UNSUPPORTED_VERSION.code(),
                     "A restore needs the same release on every node. Finish the upgrade first.");
@@ -124,7 +125,7 @@ public final class MirrorHandler {
 
     CompletionStage<MirrorResponse> forward(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(PrivateApi.FORWARD_MIRROR_TOPICS, request, Permit.OFF, Permit.DRY_RUN);
-        if (!cluster.image().brokers().tracksDamage()) {
+        if (!cluster.image().brokers().supports(Feature.OPERATIONS)) {
             throw new Refused(
                     Errors.UNSUPPORTED_VERSION.code(),
                     "Forwarding needs the same release on every node. Finish the upgrade first.");
@@ -135,7 +136,7 @@ public final class MirrorHandler {
 
     CompletionStage<MirrorResponse> salvage(MirrorTopicsRequest request) {
         Set<Permit> permits = validate(PrivateApi.SALVAGE_MIRROR_TOPICS, request);
-        if (!cluster.image().brokers().hasFormat9()) {
+        if (!cluster.image().brokers().supports(Feature.SOURCE_TAIL)) {
             throw new Refused(
                     Errors.UNSUPPORTED_VERSION.code(),
                     "A salvage needs the same release on every node. Finish the upgrade first.");
@@ -159,7 +160,7 @@ public final class MirrorHandler {
                     "A dry run of recover needs the option accept-config, and no other.");
         }
         // An earlier coordinator would run the command.
-        if (permits.contains(Permit.DRY_RUN) && !cluster.image().brokers().hasFormat9()) {
+        if (permits.contains(Permit.DRY_RUN) && !cluster.image().brokers().supports(Feature.LAST_COPY)) {
             throw new Refused(
                     Errors.INVALID_REQUEST.code(),
                     "A dry run of recover needs the same release on every node. Finish the upgrade first.");
@@ -182,13 +183,13 @@ public final class MirrorHandler {
                     !permits.contains(Permit.CONSISTENT),
                     "A consistent failover takes the group offsets from its cut. Omit --latest-offsets or --consistent.");
             // A drain ends at the latest offsets anyway, and so does any stop until all nodes can read the permit.
-            if (permits.contains(Permit.DRAIN) || !cluster.image().brokers().hasFormat8()) {
+            if (permits.contains(Permit.DRAIN) || !cluster.image().brokers().supports(Feature.FAILOVER_OPTIONS)) {
                 permits.remove(Permit.LATEST_OFFSETS);
             }
         }
         if (permits.contains(Permit.CONSISTENT)) {
             require(!permits.contains(Permit.DRAIN), "A drain loses nothing, so it takes no option consistent.");
-            if (!cluster.image().brokers().hasFormat8()) {
+            if (!cluster.image().brokers().supports(Feature.FAILOVER_OPTIONS)) {
                 throw new Refused(
                         Errors.UNSUPPORTED_VERSION.code(),
                         StatusCode.CUT_NEEDS_UPGRADE.of().text());
@@ -212,7 +213,7 @@ public final class MirrorHandler {
         require(
                 offsets == null || (offsets >= 1 && offsets <= OffsetGap.SIZE_MAX),
                 "The offset gap must be auto, or between 1 and " + OffsetGap.SIZE_MAX + ".");
-        if (!cluster.image().brokers().hasFormat8()) {
+        if (!cluster.image().brokers().supports(Feature.FAILOVER_OPTIONS)) {
             throw new Refused(
                     Errors.UNSUPPORTED_VERSION.code(),
                     "An offset gap needs the same release on every node. Finish the upgrade, or fail over without it.");

@@ -6,6 +6,7 @@ import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Access;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StopRequest;
@@ -77,7 +78,7 @@ public final class PushHandler {
                             if (!image.mirrors().containsKey(request.mirror())) {
                                 throw MirrorHandler.unknown(request.mirror());
                             }
-                            if (!image.brokers().tracksDamage()) {
+                            if (!image.brokers().supports(Feature.OPERATIONS)) {
                                 throw new Refused(
                                         Errors.UNSUPPORTED_VERSION.code(),
                                         "A push needs the same release on every node. Finish the upgrade first.");

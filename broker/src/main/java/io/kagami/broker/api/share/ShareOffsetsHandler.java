@@ -8,8 +8,8 @@ import io.kagami.broker.core.security.Access;
 import io.kagami.broker.metrics.HighWatermarks;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.Request;
 import io.kagami.protocol.acl.AclResource;
 import io.kagami.protocol.platform.Tasks;
@@ -96,7 +96,7 @@ final class ShareOffsetsHandler {
                                         .setTopicName(topic)
                                         .setTopicId(visible ? idOf(topic) : Uuid.ZERO_UUID)
                                         .setPartitions(indexes.stream()
-                                                .map(index -> new At(topic, index))
+                                                .map(index -> new PartitionName(topic, index))
                                                 .map(at -> visible
                                                         ? row(at, ShareStates.of(stored.offsets(), at), ends.get(at))
                                                         : row(at, null, null)
@@ -127,7 +127,7 @@ final class ShareOffsetsHandler {
         return partitions;
     }
 
-    private static DescribeShareGroupOffsetsResponsePartition row(At at, ShareState state, Long end) {
+    private static DescribeShareGroupOffsetsResponsePartition row(PartitionName at, ShareState state, Long end) {
         return new DescribeShareGroupOffsetsResponsePartition()
                 .setPartitionIndex(at.partition())
                 .setStartOffset(state == null ? -1 : state.startOffset())
@@ -136,9 +136,9 @@ final class ShareOffsetsHandler {
     }
 
     /** Lacks the partitions whose leader does not respond. */
-    private CompletableFuture<Map<At, Long>> highWatermarks(Set<At> partitions) {
-        Map<Integer, Map<HighWatermarks.Key, At>> byLeader = new TreeMap<>();
-        for (At at : partitions) {
+    private CompletableFuture<Map<PartitionName, Long>> highWatermarks(Set<PartitionName> partitions) {
+        Map<Integer, Map<HighWatermarks.Key, PartitionName>> byLeader = new TreeMap<>();
+        for (PartitionName at : partitions) {
             TopicImage topic = cluster.image().topics().get(at.topic());
             if (topic != null
                     && at.partition() < topic.partitions()
@@ -147,7 +147,7 @@ final class ShareOffsetsHandler {
                         .put(new HighWatermarks.Key(topic.id(), at.partition()), at);
             }
         }
-        Map<At, Long> ends = new ConcurrentHashMap<>();
+        Map<PartitionName, Long> ends = new ConcurrentHashMap<>();
         return Tasks.all(byLeader.entrySet().stream()
                         .map(each -> calls.on(each.getKey(), HighWatermarks.class, "", LAG_TIMEOUT_MS)
                                 .read(List.copyOf(each.getValue().keySet()))
@@ -170,7 +170,7 @@ final class ShareOffsetsHandler {
     CompletionStage<ApiMessage> alter(Request request, Session session) {
         AlterShareGroupOffsetsRequestData body = (AlterShareGroupOffsetsRequestData) request.body();
         AlterShareGroupOffsetsResponseData response = new AlterShareGroupOffsetsResponseData();
-        Map<At, ShareState> changes = new LinkedHashMap<>();
+        Map<PartitionName, ShareState> changes = new LinkedHashMap<>();
         body.topics().forEach(topic -> {
             AlterShareGroupOffsetsResponseTopic row = new AlterShareGroupOffsetsResponseTopic()
                     .setTopicName(topic.topicName())
@@ -187,7 +187,7 @@ final class ShareOffsetsHandler {
                                 .setErrorMessage(messageOf(error)));
                 if (error == Errors.NONE) {
                     changes.put(
-                            new At(topic.topicName(), partition.partitionIndex()),
+                            new PartitionName(topic.topicName(), partition.partitionIndex()),
                             ShareState.at(partition.startOffset()));
                 }
             });
@@ -215,8 +215,9 @@ final class ShareOffsetsHandler {
                     DeleteShareGroupOffsetsResponseData response = new DeleteShareGroupOffsetsResponseData()
                             .setErrorCode(result.error().code())
                             .setErrorMessage(result.message());
-                    Set<String> deleted =
-                            result.offsets().keySet().stream().map(At::topic).collect(Collectors.toSet());
+                    Set<String> deleted = result.offsets().keySet().stream()
+                            .map(PartitionName::topic)
+                            .collect(Collectors.toSet());
                     if (result.error() == Errors.NONE) {
                         checked.forEach((topic, error) -> {
                             boolean unused = error == Errors.NONE && !deleted.contains(topic);

@@ -4,10 +4,10 @@ import io.kagami.broker.api.Repeats;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.group.ShareOffsets.Result;
 import io.kagami.broker.net.Session;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.ShareState.Delivery;
 import io.kagami.mirror.core.group.ShareState.Range;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.protocol.Request;
 import java.util.LinkedHashMap;
@@ -37,14 +37,14 @@ final class ShareStateHandler {
     }
 
     /** Null for an unknown topic. */
-    private At at(Uuid topicId, int partition) {
+    private PartitionName at(Uuid topicId, int partition) {
         return cluster.image()
                 .topic(topicId)
-                .map(topic -> new At(topic.name(), partition))
+                .map(topic -> new PartitionName(topic.name(), partition))
                 .orElse(null);
     }
 
-    private static Result check(Result result, At at) {
+    private static Result check(Result result, PartitionName at) {
         return result.error() == Errors.NONE && (at == null || !result.offsets().containsKey(at))
                 ? Result.failed(Errors.INVALID_REQUEST, "The group has no start offset for this partition.")
                 : result;
@@ -71,7 +71,7 @@ final class ShareStateHandler {
                                 .toList()));
     }
 
-    private static ReadShareGroupStateResponseData.PartitionResult read(Result stored, At at) {
+    private static ReadShareGroupStateResponseData.PartitionResult read(Result stored, PartitionName at) {
         Result result = check(stored, at);
         ReadShareGroupStateResponseData.PartitionResult row = new ReadShareGroupStateResponseData.PartitionResult()
                 .setErrorCode(result.error().code())
@@ -117,10 +117,11 @@ final class ShareStateHandler {
                                 .toList()));
     }
 
-    private Map<At, ShareState> changes(WriteShareGroupStateRequestData body, Map<At, Committed> stored) {
-        Map<At, ShareState> changes = new LinkedHashMap<>();
+    private Map<PartitionName, ShareState> changes(
+            WriteShareGroupStateRequestData body, Map<PartitionName, Committed> stored) {
+        Map<PartitionName, ShareState> changes = new LinkedHashMap<>();
         body.topics().forEach(topic -> topic.partitions().forEach(partition -> {
-            At at = at(topic.topicId(), partition.partition());
+            PartitionName at = at(topic.topicId(), partition.partition());
             if (stored.containsKey(at)) {
                 changes.put(
                         at,

@@ -10,6 +10,7 @@ import io.kagami.log.core.LastTransaction;
 import io.kagami.log.core.LastTransaction.Result;
 import io.kagami.log.core.ProducerTable;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.platform.Tasks;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -72,7 +73,7 @@ public final class MirroredCommits {
     /** The error for the EndTxn response. An aborted transaction does not get INVALID_TXN_STATE, after which Flink would continue without its records. */
     CompletionStage<Errors> confirm(long producerId, short epoch) {
         ClusterImage image = partitions.image();
-        if (!image.brokers().hasFormat8()) {
+        if (!image.brokers().supports(Feature.REPEATED_COMMITS)) {
             return CompletableFuture.completedFuture(Errors.INVALID_PRODUCER_ID_MAPPING);
         }
         List<CompletableFuture<Evidence>> bySource = image.topics().values().stream()

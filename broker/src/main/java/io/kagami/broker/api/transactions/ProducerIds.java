@@ -4,6 +4,7 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.ClusterRecord.ProducerIdsRaised;
 import io.kagami.log.core.ProducerIdRange;
+import io.kagami.mirror.core.Feature;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
@@ -60,7 +61,7 @@ public final class ProducerIds {
     /** A node of an earlier release would report forwarded producers with higher IDs as direct writers. */
     private long firstId() {
         ClusterImage image = cluster.image();
-        return image.brokers().hasFormat8()
+        return image.brokers().supports(Feature.FORMAT_8)
                 ? ProducerIdRange.of(image.clusterId()).first()
                 : 0;
     }

@@ -3,6 +3,7 @@ package io.kagami.broker.core.cluster;
 import io.kagami.broker.core.cluster.Incident.Affected;
 import io.kagami.broker.core.cluster.Incident.Kind;
 import io.kagami.broker.core.cluster.ReplicationChange.IncidentsDated;
+import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -97,7 +98,7 @@ final class Assignments {
         event.accept(change);
         PartitionImage after = change.result();
         set(topic, number, after);
-        if (change.lossy() && brokers.tracksDamage()) {
+        if (change.lossy() && brokers.supports(Feature.REPLICA_LOSS)) {
             PartitionImage.LogEnd end = before.logEnds().get(after.leader());
             (change.lostOnlyLog() ? lostLogs : uncleanlyElected)
                     .add(Affected.of(topic, number, after, end == null ? -1 : end.offset()));

@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.mirror.core.Feature;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.List;
@@ -73,29 +74,9 @@ public final class Brokers {
         return metadataVersion;
     }
 
-    /** False during a rolling upgrade, while some node cannot run mirrors together with others. */
-    public boolean mirrorsReplicate() {
-        return metadataVersion > Registration.VERSION_2;
-    }
-
-    /** Whether every node has metadata version 5, in which the metadata records lost replicas and the stamps of log directories. */
-    public boolean tracksDamage() {
-        return metadataVersion > Registration.VERSION_4;
-    }
-
-    /** Whether every node can read the code of a failure in {@code __mirror_state}. */
-    public boolean storesStatusCodes() {
-        return metadataVersion > Registration.VERSION_4;
-    }
-
-    /** Whether every node has metadata version 6, and so knows the records, ledger kinds and rules of format version 8. */
-    public boolean hasFormat8() {
-        return metadataVersion > Registration.VERSION_5;
-    }
-
-    /** Whether every node has metadata version 7, and so knows the records, ledger kinds and rules of format version 9. */
-    public boolean hasFormat9() {
-        return metadataVersion > Registration.VERSION_6;
+    /** Whether every node has the feature. */
+    public boolean supports(Feature feature) {
+        return metadataVersion >= feature.metadataVersion();
     }
 
     /** Whether the nodes differ at most in what changes while they run, so that every {@link ReplicationPolicy} is the same. */
@@ -112,7 +93,7 @@ public final class Brokers {
     /** The stamps describe the node's log directories, so they outlive its registrations. */
     Brokers register(Registration node, long epoch) {
         Map<Uuid, Long> stamps = node(node.id()).map(BrokerImage::stamps).orElse(Map.of());
-        boolean tracked = with(new BrokerImage(node, epoch, true)).tracksDamage();
+        boolean tracked = with(new BrokerImage(node, epoch, true)).supports(Feature.REPLICA_LOSS);
         return with(new BrokerImage(node, epoch, true, tracked, stamps, 0));
     }
 

@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.push.TargetMemory;
 import java.nio.BufferUnderflowException;
@@ -65,11 +66,11 @@ public final class ClusterSnapshot {
     }
 
     private static short versionFor(Brokers brokers) {
-        if (brokers.tracksDamage()) {
-            return brokers.hasFormat8() ? VERSION : VERSION_10;
+        if (brokers.supports(Feature.REPLICA_LOSS)) {
+            return brokers.supports(Feature.FORMAT_8) ? VERSION : VERSION_10;
         }
         // A single node sends its snapshot to no older peer.
-        return brokers.singleNode() || brokers.mirrorsReplicate() ? VERSION_9 : VERSION_8;
+        return brokers.singleNode() || brokers.supports(Feature.REPLICATED_MIRRORS) ? VERSION_9 : VERSION_8;
     }
 
     /** @throws IllegalStateException when the bytes are no snapshot that this program knows */

@@ -2,6 +2,7 @@ package io.kagami.broker.core.cluster;
 
 import io.kagami.broker.core.cluster.ClusterState.Change;
 import io.kagami.log.core.ProducerAlias;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Forwarding.Stage;
 import io.kagami.mirror.core.role.Command;
@@ -45,7 +46,7 @@ public record ForwardingSet(String mirror, int term, List<Uuid> topicIds, Stage 
 
     /** A pause may have been recorded since the coordinator decided. */
     private boolean mayForward(ClusterState state, TopicImage topic) {
-        return !state.brokers().hasFormat8()
+        return !state.brokers().supports(Feature.ROLE_RULES)
                 || RoleRules.decide(topic.role(), Command.FORWARD, mirror).proceeds();
     }
 

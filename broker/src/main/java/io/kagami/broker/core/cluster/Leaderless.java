@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -30,7 +31,7 @@ public record Leaderless(SortedSet<Integer> down, SortedSet<Integer> offline) {
     }
 
     private static List<Integer> candidates(PartitionImage partition, Brokers brokers) {
-        if (brokers.tracksDamage() && partition.elr().isEmpty()) {
+        if (brokers.supports(Feature.REPLICA_LOSS) && partition.elr().isEmpty()) {
             return LogComparison.of(partition)
                     .required(id ->
                             brokers.hasReturned(id) && !partition.offline().contains(id));

@@ -3,6 +3,7 @@ package io.kagami.broker.core.cluster;
 import io.kagami.broker.core.cluster.ClusterState.Change;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
@@ -104,7 +105,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
 
         /** The check of this record, for a caller that has only an image. */
         public Optional<Refusal> checkAgainst(ClusterImage state) {
-            if (!state.brokers().tracksDamage()) {
+            if (!state.brokers().supports(Feature.OPERATIONS)) {
                 return Optional.of(Refusal.of(
                         Errors.UNSUPPORTED_VERSION,
                         "Applying a file needs the same release on every node; finish the upgrade first."));
@@ -245,7 +246,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
                 return ClusterRules.unknownMirror(name);
             }
             // A recreate has no active push yet while it deletes the target's topic.
-            if (state.brokers().hasFormat8()
+            if (state.brokers().supports(Feature.ROLE_RULES)
                     && state.operations().of(name).stream()
                             .anyMatch(each -> !each.hasEnded() && each.status().kind() == MirrorOperation.Kind.PUSH)) {
                 return Refusal.of(
@@ -260,7 +261,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
         @Override
         public void apply(Change change) {
             String source = change.mirrors.get(name).sourceClusterId();
-            String heir = source != null && change.brokers.tracksDamage()
+            String heir = source != null && change.brokers.supports(Feature.REPLICA_LOSS)
                     ? AclOwners.deletedMirrorOf(source)
                     : AclOwners.MANUAL;
             deleteMirror(change);
@@ -270,7 +271,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
 
         private void deleteMirror(Change change) {
             for (TopicImage topic : change.topicIndex.topicsOf(name).values()) {
-                Set<Permit> permits = topic.flags().afterDeletionOfMirror(change.brokers.hasFormat8());
+                Set<Permit> permits = topic.flags().afterDeletionOfMirror(change.brokers.supports(Feature.ROLE_RULES));
                 change.put(withMirror(topic, null, null, Uuid.ZERO_UUID, 0, permits)
                         .withForwarding(Forwarding.NONE)
                         .mapPartitions(partition -> partition.with(partition
@@ -309,13 +310,13 @@ public sealed interface MirrorRecord extends ClusterRecord {
             }
             // Before format version 8, the second of two concurrent starts was applied too.
             boolean repeated =
-                    topic.role().isMirroredBy(mirror) && !state.brokers().hasFormat8();
+                    topic.role().isMirroredBy(mirror) && !state.brokers().supports(Feature.ROLE_RULES);
             Optional<Refusal> refusal = ClusterRules.checkStart(topic, ClusterRules.replayedRole(state, topic), mirror);
             if (refusal.isPresent() && !repeated) {
                 return refusal.get();
             }
             Optional<String> push = state.operations().startingPushOf(topic.name());
-            if (push.isPresent() && state.brokers().hasFormat8()) {
+            if (push.isPresent() && state.brokers().supports(Feature.ROLE_RULES)) {
                 return Refusal.of(
                         MirrorError.INVALID_CLUSTER_MIRROR_STATE,
                         StatusCode.PUSH_STARTING.of(push.get()).text());
@@ -409,7 +410,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
                             "Topic '" + name + "' is stopped in the mirror '" + mirror + "': start it again.");
                 }
                 // Another command may have changed the role since the coordinator decided.
-                Optional<Notice> cause = state.brokers().hasFormat8()
+                Optional<Notice> cause = state.brokers().supports(Feature.ROLE_RULES)
                         ? ClusterRules.refusal(topic, topic.role(), command, mirror)
                         : Optional.empty();
                 if (cause.isPresent()) {
@@ -428,7 +429,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
                 if (topic.role().isStopped()) {
                     return; // two commands at once: one stop, so one stop id
                 }
-                Set<Permit> next = topic.flags().after(desired, permits, change.brokers.hasFormat8());
+                Set<Permit> next = topic.flags().after(desired, permits, change.brokers.supports(Feature.ROLE_RULES));
                 change.put(withMirror(topic, topic.mirror(), desired, topic.sourceTopicId(), change.index, next));
             });
         }
@@ -466,7 +467,7 @@ public sealed interface MirrorRecord extends ClusterRecord {
                                     topic.desired(),
                                     topic.sourceTopicId(),
                                     topic.desiredIndex(),
-                                    topic.flags().afterRefill(change.brokers.hasFormat8()))
+                                    topic.flags().afterRefill(change.brokers.supports(Feature.ROLE_RULES)))
                             .mapPartitions(partition ->
                                     partition.with(partition.mirroring().with(null))));
                 }

@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.mirror.core.Feature;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -137,7 +138,7 @@ public record PartitionImage(
         if (leader != NO_LEADER) {
             return false;
         }
-        return brokers.tracksDamage()
+        return brokers.supports(Feature.REPLICA_LOSS)
                 ? replicas.size() > 1 && replicas.contains(replica)
                 : elr.isEmpty() && lastKnownElr.size() > 1 && lastKnownElr.contains(replica);
     }

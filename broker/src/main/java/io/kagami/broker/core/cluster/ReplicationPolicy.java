@@ -1,5 +1,6 @@
 package io.kagami.broker.core.cluster;
 
+import io.kagami.mirror.core.Feature;
 import java.util.Map;
 import org.apache.kafka.common.config.TopicConfig;
 
@@ -30,7 +31,7 @@ public record ReplicationPolicy(int configuredMinIsr, boolean uncleanElection) {
         ReplicationPolicy defaults = new ReplicationPolicy(minIsr, unclean)
                 .overriddenBy(brokerConfigs.getOrDefault(ClusterImage.ALL_BROKERS, Map.of()));
         if (OwnTopics.contains(topic)) {
-            int least = brokers.tracksDamage() ? 1 : INTERNAL_MIN_ISR_OF_VERSION_4;
+            int least = brokers.supports(Feature.REPLICA_LOSS) ? 1 : INTERNAL_MIN_ISR_OF_VERSION_4;
             defaults = new ReplicationPolicy(Math.max(least, defaults.configuredMinIsr), false);
         }
         return defaults.overriddenBy(overrides);

@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.broker.core.cluster.ReplicationChange.Reassignment;
+import io.kagami.mirror.core.Feature;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -29,7 +30,7 @@ public final class ReplicationRules {
         if (known.isEmpty()
                 && !brokers.nodes().isEmpty()
                 && !image.mirrors().isEmpty()
-                && !brokers.mirrorsReplicate()) {
+                && !brokers.supports(Feature.REPLICATED_MIRRORS)) {
             return refuse(
                     Errors.INVALID_REGISTRATION,
                     "Node " + node.id() + " cannot join, because the cluster has the mirrors "
@@ -102,7 +103,7 @@ public final class ReplicationRules {
             String topic =
                     image.topic(reassignment.id().topicId()).orElseThrow().name();
             return OwnTopics.reserved(topic)
-                            && !image.brokers().mirrorsReplicate()
+                            && !image.brokers().supports(Feature.REPLICATED_MIRRORS)
                             && !reassignment.target().equals(partition.replicas())
                     ? refuse(
                             Errors.INVALID_TOPIC_EXCEPTION,
@@ -117,7 +118,7 @@ public final class ReplicationRules {
 
     static Optional<Refusal> checkMirrorsPossible(ClusterImage image) {
         // Every release runs mirrors on a single node.
-        return image.brokers().singleNode() || image.brokers().mirrorsReplicate()
+        return image.brokers().singleNode() || image.brokers().supports(Feature.REPLICATED_MIRRORS)
                 ? Optional.empty()
                 : refuse(
                         Errors.UNSUPPORTED_VERSION,

@@ -1,6 +1,7 @@
 package io.kagami.broker.core.cluster;
 
 import io.kagami.broker.core.cluster.ClusterState.Change;
+import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclOwners;
 import java.util.List;
@@ -26,7 +27,7 @@ public sealed interface SecurityChange extends ClusterRecord {
         @Override
         public Refusal check(ClusterState state) {
             if (AclOwners.isSystem(owner)) {
-                return state.brokers().tracksDamage()
+                return state.brokers().supports(Feature.OPERATIONS)
                         ? null
                         : Refusal.of(
                                 Errors.UNSUPPORTED_VERSION,

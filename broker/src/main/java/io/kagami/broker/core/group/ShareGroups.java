@@ -3,6 +3,7 @@ package io.kagami.broker.core.group;
 import io.kagami.broker.core.group.ConsumerGroupRecord.GroupEpoch;
 import io.kagami.broker.core.group.ShareGroupRecord.Subscription;
 import io.kagami.broker.core.shard.Allowance;
+import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
 import java.util.HashMap;
@@ -114,7 +115,7 @@ final class ShareGroups {
         if (groups.containsKey(groupId) || ofOtherType.test(groupId)) {
             return require(groupId);
         }
-        if (!rules.image().brokers().hasFormat8()) {
+        if (!rules.image().brokers().supports(Feature.GROUP_PROTOCOLS)) {
             throw new GroupRefusal(Errors.UNSUPPORTED_VERSION, "Share groups need all nodes to be upgraded.");
         }
         if (groups.size() >= groupsMax || !allowance.admits(Footprint.group(groupId), false)) {

@@ -5,8 +5,8 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.shard.Allowance;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.protocol.LongNames;
 import java.util.HashMap;
@@ -23,7 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** Changes the offsets of share groups: for the leaders of their partitions, and for operators. An operator's change replies with a {@link Result}. */
 public final class ShareOffsets {
     /** @param offsets what the group has afterwards for the requested partitions; empty after an error */
-    public record Result(Errors error, String message, Map<At, Committed> offsets) {
+    public record Result(Errors error, String message, Map<PartitionName, Committed> offsets) {
         public static Result failed(Errors error, String message) {
             return new Result(error, message, Map.of());
         }
@@ -33,7 +33,7 @@ public final class ShareOffsets {
      * @param expected null for no offset
      * @param next null to read only
      */
-    public record Exchange(At at, Committed expected, Committed next) {}
+    public record Exchange(PartitionName at, Committed expected, Committed next) {}
 
     /**
      * @param current null for no offset
@@ -42,7 +42,7 @@ public final class ShareOffsets {
     public record Held(Committed current, boolean withheld) {}
 
     /** @param held lacks the partitions whose exchange must be repeated */
-    public record Exchanged(Map<At, Held> held) {}
+    public record Exchanged(Map<PartitionName, Held> held) {}
 
     private final ShareGroups shares;
     private final Admissions admissions;
@@ -64,13 +64,13 @@ public final class ShareOffsets {
     }
 
     /** Empty unless it is a share group. */
-    public Map<At, Committed> all(String groupId) {
-        Map<At, Committed> offsets = new LinkedHashMap<>();
+    public Map<PartitionName, Committed> all(String groupId) {
+        Map<PartitionName, Committed> offsets = new LinkedHashMap<>();
         if (shares.get(groupId) != null) {
             held(groupId)
                     .all()
-                    .forEach((topic, partitions) -> partitions.forEach(
-                            (partition, commit) -> offsets.put(new At(topic, partition), committed(commit))));
+                    .forEach((topic, partitions) -> partitions.forEach((partition, commit) ->
+                            offsets.put(new PartitionName(topic, partition), committed(commit))));
         }
         return offsets;
     }
@@ -91,10 +91,10 @@ public final class ShareOffsets {
     public Outcome exchange(long token, String groupId, List<Exchange> exchanges, long nowMs) {
         Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
         ShareGroup group = shares.get(groupId);
-        Map<At, Held> held = new HashMap<>();
+        Map<PartitionName, Held> held = new HashMap<>();
         Set<String> begun = new HashSet<>();
         for (Exchange each : exchanges) {
-            At at = each.at();
+            PartitionName at = each.at();
             if (group == null) {
                 held.put(at, new Held(null, true));
                 continue;
@@ -125,7 +125,7 @@ public final class ShareOffsets {
      * As in Kafka 4.4, a partition that is new to a topic which the group consumes is read from its start. If a mirror or an operator has set the
      * topic's offsets, that is any partition without one.
      */
-    private boolean isAdded(ShareGroup group, At at) {
+    private boolean isAdded(ShareGroup group, PartitionName at) {
         TopicImage topic = rules.image().topics().get(at.topic());
         return topic != null
                 && has(group.groupId(), at.topic())
@@ -149,9 +149,9 @@ public final class ShareOffsets {
     }
 
     /** Sets the state of a group without members, and creates the group if necessary. */
-    public Outcome alter(long token, String groupId, Map<At, ShareState> states, long nowMs) {
+    public Outcome alter(long token, String groupId, Map<PartitionName, ShareState> states, long nowMs) {
         return decide(token, groupId, nowMs, out -> {
-            Map<At, Committed> offsets = new LinkedHashMap<>();
+            Map<PartitionName, Committed> offsets = new LinkedHashMap<>();
             states.forEach((at, state) -> offsets.put(at, state.startOffset() < 0 ? null : Committed.of(state)));
             return store(requireEmpty(shares.orNew(groupId)), offsets, out);
         });
@@ -164,7 +164,7 @@ public final class ShareOffsets {
             held(groupId)
                     .tombstones(groupId, (topic, commit) -> topics.contains(topic))
                     .forEach(out::append);
-            Map<At, Committed> deleted = all(groupId);
+            Map<PartitionName, Committed> deleted = all(groupId);
             deleted.keySet().removeIf(at -> !topics.contains(at.topic()));
             return deleted;
         });
@@ -178,15 +178,16 @@ public final class ShareOffsets {
     }
 
     /** @param offsets a null value deletes */
-    private Map<At, Committed> store(ShareGroup group, Map<At, Committed> offsets, Outcome.Builder out) {
+    private Map<PartitionName, Committed> store(
+            ShareGroup group, Map<PartitionName, Committed> offsets, Outcome.Builder out) {
         if (group.isVoid()) {
             out.append(new ShareGroupRecord.Epoch(group.groupId(), ShareGroups.FIRST));
         }
         long groupBytes = LongNames.bytes(group.groupId());
         long batchBytes = 0;
-        Map<At, Committed> stored = new HashMap<>();
-        for (Map.Entry<At, Committed> each : offsets.entrySet()) {
-            At at = each.getKey();
+        Map<PartitionName, Committed> stored = new HashMap<>();
+        for (Map.Entry<PartitionName, Committed> each : offsets.entrySet()) {
+            PartitionName at = each.getKey();
             Committed next = each.getValue();
             batchBytes += groupBytes + at.topic().length() + Footprint.offset(commit(next, 0));
             if (batchBytes > RecordSizes.COMMIT_BYTES_MAX) {
@@ -208,7 +209,7 @@ public final class ShareOffsets {
     }
 
     /** False if there is no room for it. */
-    private boolean append(String groupId, At at, Committed next, Outcome.Builder out) {
+    private boolean append(String groupId, PartitionName at, Committed next, Outcome.Builder out) {
         Commit before = held(groupId).get(at.topic(), at.partition());
         Commit after = commit(next, out.nowMs);
         long growth = Footprint.offset(after) - Footprint.offset(before);
@@ -220,7 +221,7 @@ public final class ShareOffsets {
     }
 
     private static Outcome decide(
-            long token, String groupId, long nowMs, Function<Outcome.Builder, Map<At, Committed>> change) {
+            long token, String groupId, long nowMs, Function<Outcome.Builder, Map<PartitionName, Committed>> change) {
         try {
             Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
             return out.reply(token, new Result(Errors.NONE, null, change.apply(out)))

@@ -9,6 +9,7 @@ import io.kagami.broker.core.group.StreamsGroupRecord.StreamsMember;
 import io.kagami.broker.core.group.StreamsReports.Progress;
 import io.kagami.broker.core.group.TaskKey.Role;
 import io.kagami.broker.core.shard.Allowance;
+import io.kagami.mirror.core.Feature;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -149,7 +150,7 @@ final class StreamsGroups extends ReconciledGroups<StreamsGroup, StreamsDraft, S
         StreamsGroupHeartbeatRequestData request = beat.request();
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs);
         try {
-            if (!rules.image().brokers().hasFormat8()) {
+            if (!rules.image().brokers().supports(Feature.GROUP_PROTOCOLS)) {
                 throw new GroupRefusal(Errors.UNSUPPORTED_VERSION, "Streams groups need all nodes to be upgraded.");
             }
             StreamsHeartbeatCheck.check(request);

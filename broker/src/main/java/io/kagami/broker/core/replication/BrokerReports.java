@@ -20,6 +20,7 @@ import io.kagami.broker.core.cluster.ReplicationChange.ReplicasFailed;
 import io.kagami.broker.core.cluster.ReplicationChange.TruncationPoint;
 import io.kagami.broker.core.cluster.ReplicationChange.TruncationsApplied;
 import io.kagami.log.LogView;
+import io.kagami.mirror.core.Feature;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumMap;
@@ -125,7 +126,7 @@ public final class BrokerReports {
             } else if (replica.end() != null
                     && partition.comparesLogOf(self.id(), image.brokers())
                     && !partition.logEnds().containsKey(self.id())) {
-                LogEnd end = image.brokers().tracksDamage()
+                LogEnd end = image.brokers().supports(Feature.REPLICA_LOSS)
                         ? replica.end()
                         : new LogEnd(replica.end().epoch(), replica.end().offset());
                 ends.add(new LogEndReport(replica.id(), partition.leaderEpoch(), end));

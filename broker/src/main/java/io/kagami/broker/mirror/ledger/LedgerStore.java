@@ -10,6 +10,7 @@ import io.kagami.broker.mirror.ledger.LedgerCalls.Counts;
 import io.kagami.broker.mirror.ledger.LedgerCalls.Page;
 import io.kagami.broker.mirror.shard.ShardContext;
 import io.kagami.broker.mirror.shard.ShardRouter;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.ports.LossLedger;
@@ -165,7 +166,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
 
     @Override
     public CompletionStage<Void> addFinding(LedgerEntry finding) {
-        return cluster.image().brokers().hasFormat8()
+        return cluster.image().brokers().supports(Feature.LEDGER_INDEX)
                 ? write(ledger -> ledger.addFinding(finding))
                 : CompletableFuture.completedFuture(null);
     }
@@ -187,7 +188,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
 
     @Override
     public CompletionStage<List<LedgerEntry>> salvages(SalvageQuery query) {
-        return cluster.image().brokers().hasFormat9()
+        return cluster.image().brokers().supports(Feature.LAST_COPY)
                 ? readIndex(ledger -> ledger.salvages(query))
                 : CompletableFuture.completedFuture(List.of());
     }
@@ -220,7 +221,7 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     /** An earlier release does not know these calls. */
     private CompletableFuture<List<LedgerEntry>> readIndex(
             Function<LedgerCalls, CompletionStage<List<LedgerEntry>>> call) {
-        return topic.partitions() > 0 && cluster.image().brokers().hasFormat8()
+        return topic.partitions() > 0 && cluster.image().brokers().supports(Feature.LEDGER_INDEX)
                 ? router.call(0, call)
                 : CompletableFuture.completedFuture(List.of());
     }

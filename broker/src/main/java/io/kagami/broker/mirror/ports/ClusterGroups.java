@@ -8,10 +8,11 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.mirror.shard.ShardBatcher;
 import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.rpc.NodeCalls;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Rewound;
@@ -44,12 +45,12 @@ public final class ClusterGroups implements LocalGroups {
         /** Omits the shards that cannot be read; {@link #standings} gives the reason. */
         CompletionStage<Map<Integer, Map<String, Standing>>> standingsOfAll(List<Integer> shards, Set<String> topics);
 
-        CompletionStage<Set<At>> commit(int shard, String group, Map<At, Change> changes);
+        CompletionStage<Set<PartitionName>> commit(int shard, String group, Map<PartitionName, Change> changes);
 
-        CompletionStage<Set<At>> delete(int shard, String group, Map<At, Change> changes);
+        CompletionStage<Set<PartitionName>> delete(int shard, String group, Map<PartitionName, Change> changes);
 
         /** Requires format 8. */
-        CompletionStage<Void> expire(int shard, String group, Map<At, Change> changes);
+        CompletionStage<Void> expire(int shard, String group, Map<PartitionName, Change> changes);
 
         CompletionStage<Void> flush(int shard);
 
@@ -61,10 +62,11 @@ public final class ClusterGroups implements LocalGroups {
 
         CompletionStage<Void> admit(int shard, String mirror, String group, boolean admitted);
 
-        CompletionStage<List<Rewound>> rewind(int shard, int sender, At partition, long toOffset, int leaderEpoch);
+        CompletionStage<List<Rewound>> rewind(
+                int shard, int sender, PartitionName partition, long toOffset, int leaderEpoch);
     }
 
-    record Query(String group, List<At> partitions) {}
+    record Query(String group, List<PartitionName> partitions) {}
 
     /** A sync reads hundreds of groups at once; all but the first arrive within this pause. */
     private static final long QUERY_PAUSE_MS = 5;
@@ -78,7 +80,7 @@ public final class ClusterGroups implements LocalGroups {
     private final ShardBatcher<Query, Standing> queries;
 
     /** A failback truncates all partitions at once, and each needs every shard. */
-    private final SharedCall<String, Map<At, Map<String, Committed>>> reads =
+    private final SharedCall<String, Map<PartitionName, Map<String, Committed>>> reads =
             new SharedCall<>(topics -> standings(new HashSet<>(topics)).thenApply(ClusterGroups::byPartition));
 
     private final SharedCall<Void, Void> flushes = new SharedCall<>(any -> flush());
@@ -109,7 +111,7 @@ public final class ClusterGroups implements LocalGroups {
     }
 
     @Override
-    public CompletionStage<Standing> standing(String group, Collection<At> partitions) {
+    public CompletionStage<Standing> standing(String group, Collection<PartitionName> partitions) {
         return shards() == 0
                 ? CompletableFuture.completedFuture(Standing.NONE)
                 : queries.submit(OffsetsTopic.partitionOf(group, shards()), new Query(group, List.copyOf(partitions)));
@@ -167,19 +169,19 @@ public final class ClusterGroups implements LocalGroups {
     }
 
     @Override
-    public CompletionStage<Set<At>> commit(String group, Map<At, Change> changes) {
+    public CompletionStage<Set<PartitionName>> commit(String group, Map<PartitionName, Change> changes) {
         return local.ensureTopic()
                 .thenCompose(exists -> onShardOf(group, (calls, shard) -> calls.commit(shard, group, changes)));
     }
 
     @Override
-    public CompletionStage<Set<At>> delete(String group, Map<At, Change> changes) {
+    public CompletionStage<Set<PartitionName>> delete(String group, Map<PartitionName, Change> changes) {
         return onShardOf(group, (calls, shard) -> calls.delete(shard, group, changes));
     }
 
     @Override
-    public CompletionStage<Void> expire(String group, Map<At, Change> changes) {
-        return cluster.image().brokers().hasFormat8()
+    public CompletionStage<Void> expire(String group, Map<PartitionName, Change> changes) {
+        return cluster.image().brokers().supports(Feature.OFFSET_EXPIRY)
                 ? onShardOf(group, (calls, shard) -> calls.expire(shard, group, changes))
                 : CompletableFuture.completedFuture(null);
     }
@@ -209,7 +211,7 @@ public final class ClusterGroups implements LocalGroups {
 
     @Override
     public CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch) {
-        At at = new At(topic, partition);
+        PartitionName at = new PartitionName(topic, partition);
         return committed(topic, partition)
                 .thenCompose(groups -> Tasks.all(groups.entrySet().stream()
                         .filter(group -> group.getValue().shareState().endOffset() > toOffset)
@@ -226,7 +228,7 @@ public final class ClusterGroups implements LocalGroups {
 
     @Override
     public CompletionStage<Map<String, Committed>> committed(String topic, int partition) {
-        return reads.request(topic).thenApply(all -> all.getOrDefault(new At(topic, partition), Map.of()));
+        return reads.request(topic).thenApply(all -> all.getOrDefault(new PartitionName(topic, partition), Map.of()));
     }
 
     /** See {@link CoordinatorGroups#rewrite}. */
@@ -234,8 +236,8 @@ public final class ClusterGroups implements LocalGroups {
         return router.call(shard, calls -> calls.rewrite(shard));
     }
 
-    private static Map<At, Map<String, Committed>> byPartition(Map<String, Standing> groups) {
-        Map<At, Map<String, Committed>> all = new HashMap<>();
+    private static Map<PartitionName, Map<String, Committed>> byPartition(Map<String, Standing> groups) {
+        Map<PartitionName, Map<String, Committed>> all = new HashMap<>();
         groups.forEach((group, standing) -> standing.offsets()
                 .forEach((at, committed) ->
                         all.computeIfAbsent(at, any -> new TreeMap<>()).put(group, committed)));
@@ -270,17 +272,17 @@ public final class ClusterGroups implements LocalGroups {
         }
 
         @Override
-        public CompletionStage<Set<At>> commit(int shard, String group, Map<At, Change> changes) {
+        public CompletionStage<Set<PartitionName>> commit(int shard, String group, Map<PartitionName, Change> changes) {
             return local.commit(shard, group, changes, this::isCurrent);
         }
 
         @Override
-        public CompletionStage<Set<At>> delete(int shard, String group, Map<At, Change> changes) {
+        public CompletionStage<Set<PartitionName>> delete(int shard, String group, Map<PartitionName, Change> changes) {
             return local.delete(shard, group, changes, this::isCurrent);
         }
 
         @Override
-        public CompletionStage<Void> expire(int shard, String group, Map<At, Change> changes) {
+        public CompletionStage<Void> expire(int shard, String group, Map<PartitionName, Change> changes) {
             return local.expire(shard, group, changes, this::isCurrent);
         }
 
@@ -296,7 +298,7 @@ public final class ClusterGroups implements LocalGroups {
             return local.admit(shard, mirror, group, admitted);
         }
 
-        private boolean isCurrent(At at, Change change) {
+        private boolean isCurrent(PartitionName at, Change change) {
             TopicImage topic = cluster.image().topics().get(at.topic());
             return topic != null
                     && at.partition() < topic.partitions()
@@ -315,7 +317,7 @@ public final class ClusterGroups implements LocalGroups {
 
         @Override
         public CompletionStage<List<Rewound>> rewind(
-                int shard, int sender, At partition, long toOffset, int leaderEpoch) {
+                int shard, int sender, PartitionName partition, long toOffset, int leaderEpoch) {
             // A former leader that resumes after a pause would rewind groups that have since read its successor's
             // records.
             TopicImage topic = cluster.image().topics().get(partition.topic());

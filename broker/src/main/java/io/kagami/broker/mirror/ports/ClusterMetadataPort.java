@@ -25,6 +25,7 @@ import io.kagami.broker.core.replication.FullDisks;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.log.core.ProducerIdRange;
 import io.kagami.mirror.core.Desired;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Forwarding;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.ports.Leadership;
@@ -216,13 +217,8 @@ public final class ClusterMetadataPort implements LocalCluster {
     }
 
     @Override
-    public boolean hasFormat8() {
-        return cluster.image().brokers().hasFormat8();
-    }
-
-    @Override
-    public boolean hasFormat9() {
-        return cluster.image().brokers().hasFormat9();
+    public boolean supports(Feature feature) {
+        return cluster.image().brokers().supports(feature);
     }
 
     @Override

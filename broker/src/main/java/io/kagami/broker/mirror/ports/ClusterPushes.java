@@ -13,6 +13,7 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.log.LogView;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.core.push.TargetMemory;
@@ -92,7 +93,7 @@ public final class ClusterPushes implements LocalPushes, AutoCloseable {
 
     @Override
     public CompletionStage<?> remember(String mirror, int term, Uuid topicId, TargetMemory memory) {
-        return cluster.image().brokers().hasFormat8()
+        return cluster.image().brokers().supports(Feature.FORMAT_8)
                 ? cluster.propose(new PushRecord.Remembered(topicId, mirror, term, memory))
                 : CompletableFuture.completedFuture(null);
     }

@@ -7,11 +7,11 @@ import io.kagami.broker.core.txn.Txn;
 import io.kagami.broker.core.txn.TxnPhase;
 import io.kagami.broker.core.txn.TxnRecord;
 import io.kagami.broker.core.txn.TxnRecords;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
-import io.kagami.mirror.ports.LocalGroups.At;
 import java.nio.ByteBuffer;
 import java.util.HashSet;
 import java.util.Optional;
@@ -31,8 +31,8 @@ public final class CoordinatorRecords implements InternalRecords {
         GroupRecord.Commit commit = offset.value();
         return new OffsetRecord(
                 offset.groupId(),
-                new At(offset.topic(), offset.partition()),
-                commit == null ? null : new There(commit.offset(), commit.leaderEpoch(), commit.metadata()));
+                new PartitionName(offset.topic(), offset.partition()),
+                commit == null ? null : new GroupPosition(commit.offset(), commit.leaderEpoch(), commit.metadata()));
     }
 
     /** A key of an unknown version could hide a commit, so it is an error. */
@@ -52,8 +52,8 @@ public final class CoordinatorRecords implements InternalRecords {
                     case COMPLETE_COMMIT -> Step.COMPLETE_COMMIT;
                     default -> Step.OTHER;
                 };
-        Set<At> partitions = new HashSet<>();
-        txn.partitions().forEach(each -> partitions.add(new At(each.topic(), each.partition())));
+        Set<PartitionName> partitions = new HashSet<>();
+        txn.partitions().forEach(each -> partitions.add(new PartitionName(each.topic(), each.partition())));
         return new StateRecord(
                 txn.id(), step, txn.producerId(), txn.epoch(), txn.version() >= Txn.EPOCH_BUMPS, partitions);
     }

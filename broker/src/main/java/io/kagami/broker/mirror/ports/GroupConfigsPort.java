@@ -7,6 +7,7 @@ import io.kagami.broker.core.cluster.ConfigRecord.GroupConfigChanged;
 import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.StoredGroupConfigs;
 import io.kagami.broker.core.group.GroupKey;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroupConfigs;
 import java.util.Map;
@@ -48,7 +49,7 @@ public record GroupConfigsPort(Cluster cluster, GroupConfigs configs) implements
 
     @Override
     public CompletionStage<?> store(String mirror, String group, Map<String, String> synced) {
-        if (!cluster.image().brokers().hasFormat8()) {
+        if (!cluster.image().brokers().supports(Feature.GROUP_PROTOCOLS)) {
             return CompletableFuture.failedFuture(
                     new Refused(Errors.UNSUPPORTED_VERSION.code(), "not all nodes are upgraded yet"));
         }

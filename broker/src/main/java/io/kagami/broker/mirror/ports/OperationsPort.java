@@ -3,6 +3,7 @@ package io.kagami.broker.mirror.ports;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.MirrorRecord.OperationStored;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.ports.LocalOperations;
 import java.util.List;
@@ -18,7 +19,7 @@ record OperationsPort(Cluster cluster) implements LocalOperations {
     public CompletionStage<Long> store(String mirror, int term, StoredOperation operation) {
         // A node of an earlier release cannot read the record. It may be dead, so a failover must not wait for its
         // upgrade.
-        CompletionStage<ClusterImage> stored = cluster.image().brokers().tracksDamage()
+        CompletionStage<ClusterImage> stored = cluster.image().brokers().supports(Feature.OPERATIONS)
                 ? cluster.propose(new OperationStored(mirror, term, operation))
                 : cluster.barrier();
         return stored.thenApply(ClusterImage::index);

@@ -21,6 +21,7 @@ import io.kagami.broker.mirror.state.StateCalls.Rows;
 import io.kagami.log.disk.SpaceFloor.Writer;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -263,7 +264,7 @@ final class StateShards implements StateCalls, AutoCloseable {
                     proposal.next(),
                     proposal.leaderEpoch(),
                     proposal.expectedStateEpoch(),
-                    cluster.image().brokers().storesStatusCodes());
+                    cluster.image().brokers().supports(Feature.STATUS_CODES));
         }
         if (change.stop() != null) {
             String source = change.stop().sourceClusterId();

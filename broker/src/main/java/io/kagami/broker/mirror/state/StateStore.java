@@ -27,6 +27,7 @@ import io.kagami.broker.mirror.state.StateCalls.Writer;
 import io.kagami.broker.mirror.state.StateCalls.Written;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.PartitionState;
@@ -451,12 +452,12 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     private boolean allNodesKnow(Key key) {
         return key.isOffset()
                 || key.isShareRepeats()
-                || cluster.image().brokers().hasFormat8();
+                || cluster.image().brokers().supports(Feature.FORMAT_8);
     }
 
     @Override
     public CompletionStage<Void> remove(String mirror, List<Key> keys) {
-        if (!cluster.image().brokers().hasFormat8()) {
+        if (!cluster.image().brokers().supports(Feature.FORMAT_8)) {
             return CompletableFuture.completedFuture(null);
         }
         Map<StoreKey.OfSynced, Long> copy = offsets.getOrDefault(mirror, new ConcurrentHashMap<>());

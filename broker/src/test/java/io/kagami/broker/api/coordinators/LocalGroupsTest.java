@@ -3,9 +3,9 @@ package io.kagami.broker.api.coordinators;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Rewound;
@@ -28,8 +28,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class LocalGroupsTest {
-    private static final At T0 = new At("t", 0);
-    private static final At T1 = new At("t", 1);
+    private static final PartitionName T0 = new PartitionName("t", 0);
+    private static final PartitionName T1 = new PartitionName("t", 1);
 
     @TempDir
     private Path directory;
@@ -68,7 +68,7 @@ class LocalGroupsTest {
             assertThat(get(groups.rewind("t", 0, 0, -1))).isEmpty();
             get(groups.commit(
                     "g", Map.of(T0, to(-1, new Committed(0, 3, "from there")), T1, to(-1, new Committed(9, -1, "")))));
-            assertThat(get(groups.standing("g", List.of(T0, T1, new At("u", 0)))))
+            assertThat(get(groups.standing("g", List.of(T0, T1, new PartitionName("u", 0)))))
                     .isEqualTo(new Standing(
                             Set.of(), Map.of(T0, new Committed(0, 3, "from there"), T1, new Committed(9, -1, ""))));
         }
@@ -118,7 +118,7 @@ class LocalGroupsTest {
             LocalGroups groups = world.local();
             Committed five = new Committed(5, -1, "");
             Committed six = new Committed(6, -1, "");
-            At other = new At("u", 0);
+            PartitionName other = new PartitionName("u", 0);
             get(groups.commit("g", Map.of(T0, to(-1, five))));
             join(
                     world,

@@ -7,8 +7,8 @@ import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.ShareOffsets.Exchange;
 import io.kagami.broker.core.group.ShareOffsets.Exchanged;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import java.time.Duration;
 import java.util.List;
@@ -19,7 +19,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 
 class ShareMembershipTest {
-    private static final At AT = new At("t", 0);
+    private static final PartitionName AT = new PartitionName("t", 0);
 
     private final ShardDriver driver = StreamsRequests.driver();
 
@@ -51,7 +51,7 @@ class ShareMembershipTest {
         return new Committed(offset, -1, ShareState.at(offset).metadata());
     }
 
-    private Map<At, ShareOffsets.Held> exchange(Committed expected, Committed next) {
+    private Map<PartitionName, ShareOffsets.Held> exchange(Committed expected, Committed next) {
         return driver.ask(Exchanged.class, (shard, token, nowMs) -> shard.shareOffsets()
                         .exchange(token, "g", List.of(new Exchange(AT, expected, next)), nowMs))
                 .held();
@@ -107,7 +107,7 @@ class ShareMembershipTest {
     }
 
     private Committed read(int partition) {
-        At at = new At("t", partition);
+        PartitionName at = new PartitionName("t", partition);
         return driver.ask(Exchanged.class, (shard, token, nowMs) -> shard.shareOffsets()
                         .exchange(token, "g", List.of(new Exchange(at, null, null)), nowMs))
                 .held()

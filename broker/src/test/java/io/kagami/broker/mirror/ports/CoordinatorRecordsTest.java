@@ -3,11 +3,11 @@ package io.kagami.broker.mirror.ports;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
-import io.kagami.mirror.ports.LocalGroups.At;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.Set;
@@ -23,7 +23,7 @@ class CoordinatorRecordsTest {
     private static final String PRODUCER = "0000000000000007 0003 0000ea60";
 
     private static final String OFFSET_KEY = "0001 0001 67 0001 74 00000002";
-    private static final At AT = new At("t", 2);
+    private static final PartitionName AT = new PartitionName("t", 2);
 
     private final CoordinatorRecords records = new CoordinatorRecords();
 
@@ -67,7 +67,7 @@ class CoordinatorRecordsTest {
 
     @Test
     void offsets() {
-        OffsetRecord expected = new OffsetRecord("g", AT, new There(5, 6, "m"));
+        OffsetRecord expected = new OffsetRecord("g", AT, new GroupPosition(5, 6, "m"));
         String offset = "0000000000000005 00000006";
         String topicIdTag = "01 0010" + "ab".repeat(16);
 

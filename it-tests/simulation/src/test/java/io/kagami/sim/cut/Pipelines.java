@@ -1,6 +1,6 @@
 package io.kagami.sim.cut;
 
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.sim.cut.Unit.Output;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.source.Cleaner;
@@ -263,7 +263,7 @@ public final class Pipelines {
         var commit = source.groups
                 .committed
                 .getOrDefault(group, Map.of())
-                .get(new At(partition.topic(), partition.partition()));
+                .get(new PartitionName(partition.topic(), partition.partition()));
         return commit == null ? 0 : commit.offset();
     }
 

@@ -68,7 +68,10 @@ class ForwardMutantsTest extends MutantSuite {
             inSwarm(
                     "producer IDs count from 0",
                     Set.of(Invariant.DURABILITY, Invariant.RETRIABLE_ERRORS),
-                    Mutant.edit("broker/api/transactions/ProducerIds", "image.brokers().hasFormat8()", "false")),
+                    Mutant.edit(
+                            "broker/api/transactions/ProducerIds",
+                            "image.brokers().supports(Feature.FORMAT_8)",
+                            "false")),
             inSwarm(
                     "a redirected producer does not wait for the mirror",
                     Set.of(Invariant.EXACTLY_ONCE),

@@ -1,6 +1,6 @@
 package io.kagami.sim.lifecycle;
 
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.RequestFailed;
@@ -142,7 +142,7 @@ final class LifecycleWorld {
         var commit = source.groups
                 .committed
                 .getOrDefault(group, Map.of())
-                .get(new At(partition.topic(), partition.partition()));
+                .get(new PartitionName(partition.topic(), partition.partition()));
         return commit == null ? -1 : commit.offset();
     }
 

@@ -7,9 +7,9 @@ import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.broker.partition.Partition;
 import io.kagami.broker.partition.PartitionTable;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.stop.Receipt;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.sim.source.Source;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
@@ -297,7 +297,8 @@ public final class Auditor {
             if (topic != null
                     && offset.partition() < topic.partitions()
                     && offset.value().metadata().equals("of " + offset.groupId())) {
-                boolean changed = source.groups.changed(offset.groupId(), new At(offset.topic(), offset.partition()));
+                boolean changed =
+                        source.groups.changed(offset.groupId(), new PartitionName(offset.topic(), offset.partition()));
                 partition(topic, offset.partition()).checkCommit(topic, offset, changed ? null : before);
             }
         });

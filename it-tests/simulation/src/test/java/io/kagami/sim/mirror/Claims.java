@@ -5,8 +5,8 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.LastPosition;
-import io.kagami.mirror.core.group.GroupRules.There;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -217,7 +217,7 @@ public final class Claims {
         require(topic.partitions.size() == local.partitions(), name + " lacks partitions", said);
         for (int partition = 0; partition < local.partitions(); partition++) {
             checkRecords(local, partition, topic.partitions.get(partition), said);
-            checkGroups(new At(name, partition), said);
+            checkGroups(new PartitionName(name, partition), said);
         }
         source.configs
                 .getOrDefault(name, Map.of())
@@ -244,7 +244,7 @@ public final class Claims {
                                 .map(Batch::base)
                                 .toList());
             }
-            At at = new At(name, partition);
+            PartitionName at = new PartitionName(name, partition);
             Map<String, List<?>> here = new TreeMap<>();
             Map<String, List<?>> there = new TreeMap<>();
             auditor.stores()
@@ -280,12 +280,13 @@ public final class Claims {
         }
     }
 
-    private void checkGroups(At at, String said) {
+    private void checkGroups(PartitionName at, String said) {
         Map<String, GroupRecord.Commit> offsets = auditor.stores().offsets(at.topic(), at.partition());
         Set<String> groups = new TreeSet<>(source.groups.committed.keySet());
         groups.addAll(offsets.keySet());
         for (String group : groups) {
-            There there = source.groups.committed.getOrDefault(group, Map.of()).get(at);
+            GroupPosition there =
+                    source.groups.committed.getOrDefault(group, Map.of()).get(at);
             GroupRecord.Commit local = offsets.get(group);
             // An offset that only a destination client has committed is not the mirror's.
             boolean equal = there == null

@@ -5,8 +5,8 @@ import static io.kagami.sim.mirror.MovingMember.TOPIC;
 import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
 import io.kagami.protocol.PrivateApi;
@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 /** Each test starts with 30 records in a forwarded topic, a member on the source that has not committed, and one that waits on the destination. */
 abstract class GroupMoveFixture {
 
-    static final At PARTITION = new At(TOPIC, 0);
+    static final PartitionName PARTITION = new PartitionName(TOPIC, 0);
     static final long MOVE_MS = 3_000;
 
     MirrorWorld world;

@@ -6,11 +6,11 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
@@ -282,7 +282,7 @@ class GroupOffsetsTest {
     void aPendingTransactionalCommitHoldsBackOnlyTheDrainOfItsTopic(String group) {
         simulate(() -> {
             source.committed.putIfAbsent(group, new HashMap<>());
-            source.pending.put(group, new At("t0", 0));
+            source.pending.put(group, new PartitionName("t0", 0));
             stop("t1", Permit.DRAIN);
             assertThat(refusedDrain()).contains(group, Errors.UNSTABLE_OFFSET_COMMIT.name());
             world.source.env.after(8_000, () -> {

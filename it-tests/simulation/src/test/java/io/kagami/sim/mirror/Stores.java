@@ -9,11 +9,11 @@ import io.kagami.broker.core.mirror.StoreKey;
 import io.kagami.broker.core.mirror.StoreRecords;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.Origin;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.sim.mirror.ReplicaLog.Stored;
 import io.kagami.sim.world.Invariant;
 import java.util.Comparator;
@@ -52,7 +52,7 @@ public final class Stores {
         final Map<StoreKey, PartitionState> states = new LinkedHashMap<>();
         final Map<StoreKey, LastPosition> positions = new LinkedHashMap<>();
         final Map<String, LedgerEntry> entries = new LinkedHashMap<>();
-        final Map<At, Map<String, GroupRecord.Commit>> offsets = new LinkedHashMap<>();
+        final Map<PartitionName, Map<String, GroupRecord.Commit>> offsets = new LinkedHashMap<>();
         final Map<List<?>, Receipt> receipts = new HashMap<>();
         final Set<StoreKey.OfSynced> groupRows = new HashSet<>();
         ReplicaLog log;
@@ -137,7 +137,9 @@ public final class Stores {
     /** By group. */
     public Map<String, GroupRecord.Commit> offsets(String topic, int partition) {
         Map<String, GroupRecord.Commit> all = new TreeMap<>();
-        shards.values().forEach(shard -> all.putAll(shard.offsets.getOrDefault(new At(topic, partition), Map.of())));
+        shards.values()
+                .forEach(
+                        shard -> all.putAll(shard.offsets.getOrDefault(new PartitionName(topic, partition), Map.of())));
         return all;
     }
 
@@ -226,8 +228,8 @@ public final class Stores {
 
     private void replayOffset(Shard shard, Record row, boolean judge) {
         if (GroupRecords.decode(row.key(), row.value()).orElse(null) instanceof GroupRecord.Offset offset) {
-            Map<String, GroupRecord.Commit> groups =
-                    shard.offsets.computeIfAbsent(new At(offset.topic(), offset.partition()), at -> new TreeMap<>());
+            Map<String, GroupRecord.Commit> groups = shard.offsets.computeIfAbsent(
+                    new PartitionName(offset.topic(), offset.partition()), at -> new TreeMap<>());
             if (offset.value() == null) {
                 groups.remove(offset.groupId());
             } else {

@@ -7,10 +7,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.OwnTopics;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.config.RetentionRules;
-import io.kagami.mirror.core.group.GroupRules.There;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.status.StatusCode;
@@ -214,7 +214,7 @@ class SyncTest {
             for (int number = 0; number < fitting + 2; number++) {
                 world.source.groups.committed.put(
                         "%04d".formatted(number) + "g".repeat(Short.MAX_VALUE - 4),
-                        Map.of(new At("t0", 0), new There(3, 0, "")));
+                        Map.of(new PartitionName("t0", 0), new GroupPosition(3, 0, "")));
             }
             world.source.groups.commit("ordinary", "t0", 0, 3, 0);
             start(world);

@@ -9,10 +9,10 @@ import static io.kagami.sim.push.PushWorld.HANDOVER_MS;
 import static io.kagami.sim.push.PushWorld.simulate;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.config.RetentionRules;
 import io.kagami.mirror.core.push.Push;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.status.PushState;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Applications;
@@ -240,7 +240,7 @@ class HandoverTest {
                             .groups
                             .committed
                             .get(GROUP)
-                            .get(new At(TOPIC, 0))
+                            .get(new PartitionName(TOPIC, 0))
                             .offset())
                     .isEqualTo(world.log(0).end);
         });

@@ -2,10 +2,10 @@ package io.kagami.sim.push;
 
 import static io.kagami.sim.mirror.Operator.ok;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.align.LedgerEntry;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.stop.Receipt;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
@@ -165,7 +165,8 @@ final class PushWorld extends TargetWorld {
 
     /** Of the first partition, or -1. */
     long offsetOnTarget(String group) {
-        There commit = source.groups.committed.getOrDefault(group, Map.of()).get(new At(TOPIC, 0));
+        GroupPosition commit =
+                source.groups.committed.getOrDefault(group, Map.of()).get(new PartitionName(TOPIC, 0));
         return commit == null ? -1 : commit.offset();
     }
 
@@ -355,7 +356,8 @@ final class PushWorld extends TargetWorld {
             requireIdentical(partition, end);
         }
         groupOffsets.forEach((partition, offset) -> {
-            There commit = source.groups.committed.getOrDefault(GROUP, Map.of()).get(new At(TOPIC, partition));
+            GroupPosition commit =
+                    source.groups.committed.getOrDefault(GROUP, Map.of()).get(new PartitionName(TOPIC, partition));
             require(
                     commit != null && commit.offset() == offset && commit.leaderEpoch() == -1,
                     () -> "The group has committed " + offset + ", but the target has " + commit);

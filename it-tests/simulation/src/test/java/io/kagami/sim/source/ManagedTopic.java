@@ -1,7 +1,7 @@
 package io.kagami.sim.source;
 
-import io.kagami.mirror.core.group.GroupRules.There;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -199,7 +199,8 @@ public final class ManagedTopic {
         source.configs.put(name, new TreeMap<>(RECREATED_CONFIGS));
         produce(1 + random.nextInt(2 * log.history.size()));
         for (String group : List.of(GROUP, "newcomer")) {
-            source.groups.commit(group, new At(name, 0), new There(random.nextLong(next.end + 1), -1, RECREATED));
+            source.groups.commit(
+                    group, new PartitionName(name, 0), new GroupPosition(random.nextLong(next.end + 1), -1, RECREATED));
         }
     }
 }

@@ -2,8 +2,8 @@ package io.kagami.sim.source;
 
 import io.kagami.broker.core.group.GroupRecord;
 import io.kagami.broker.core.group.GroupRecords;
-import io.kagami.mirror.core.group.GroupRules.There;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -40,7 +40,7 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigSource;
 
 /** Groups of the simulated source, each with one of its brokers as coordinator. */
 public final class SourceGroups {
-    public final Map<String, Map<At, There>> committed = new TreeMap<>();
+    public final Map<String, Map<PartitionName, GroupPosition>> committed = new TreeMap<>();
     /** Coordinators that are not the one that the hash says. */
     public final Map<String, Integer> movedTo = new TreeMap<>();
     /** What a broker lists beside its own, because it does not know better yet. */
@@ -50,7 +50,7 @@ public final class SourceGroups {
     /** Groups whose coordinator does not finish loading. */
     public final Set<String> loading = new HashSet<>();
     /** A partition for which the group has committed in an open transaction. */
-    public final Map<String, At> pending = new TreeMap<>();
+    public final Map<String, PartitionName> pending = new TreeMap<>();
 
     /** Those of {@link #committed} that use the streams protocol. */
     public final Set<String> streamsGroups = new TreeSet<>();
@@ -94,13 +94,13 @@ public final class SourceGroups {
     }
 
     /** Returns the record of an offset that a transaction sends. */
-    SimpleRecord prepare(String group, At at, There offset) {
+    SimpleRecord prepare(String group, PartitionName at, GroupPosition offset) {
         unstable.add(List.of(group, at));
         return encode(group, at, offset);
     }
 
     /** @param offset null if the transaction has aborted */
-    void decide(String group, At at, There offset) {
+    void decide(String group, PartitionName at, GroupPosition offset) {
         unstable.remove(List.of(group, at));
         if (offset != null) {
             apply(group, at, offset);
@@ -116,13 +116,13 @@ public final class SourceGroups {
                 }));
     }
 
-    private void append(String group, At at, There offset) {
+    private void append(String group, PartitionName at, GroupPosition offset) {
         if (!logs.isEmpty()) {
             log(group).putReplicated(MemoryRecords.withRecords(Compression.NONE, encode(group, at, offset)));
         }
     }
 
-    private SimpleRecord encode(String group, At at, There offset) {
+    private SimpleRecord encode(String group, PartitionName at, GroupPosition offset) {
         GroupRecord record = new GroupRecord.Offset(
                 group,
                 at.topic(),
@@ -135,26 +135,26 @@ public final class SourceGroups {
     }
 
     public void commit(String group, String topic, int partition, long offset, int epoch) {
-        commit(group, new At(topic, partition), new There(offset, epoch, "of " + group));
+        commit(group, new PartitionName(topic, partition), new GroupPosition(offset, epoch, "of " + group));
     }
 
-    void commit(String group, At at, There offset) {
+    void commit(String group, PartitionName at, GroupPosition offset) {
         append(group, at, offset);
         apply(group, at, offset);
     }
 
-    private void apply(String group, At at, There offset) {
+    private void apply(String group, PartitionName at, GroupPosition offset) {
         committed
-                .computeIfAbsent(group, g -> new TreeMap<>(Comparator.comparing(At::toString)))
+                .computeIfAbsent(group, g -> new TreeMap<>(Comparator.comparing(PartitionName::toString)))
                 .put(at, offset);
     }
 
-    private void noteServed(String group, At at, long offset) {
+    private void noteServed(String group, PartitionName at, long offset) {
         served.computeIfAbsent(List.of(group, at), key -> new HashSet<>()).add(offset);
     }
 
     /** Whether the mirror has ever seen the offset change. After a crash it may follow the same change again. */
-    public boolean changed(String group, At at) {
+    public boolean changed(String group, PartitionName at) {
         return served.getOrDefault(List.of(group, at), Set.of()).size() > 1;
     }
 
@@ -271,12 +271,15 @@ public final class SourceGroups {
                 if (error == Errors.NONE) {
                     commit(
                             request.groupId(),
-                            new At(topic.name(), row.partitionIndex()),
-                            new There(
+                            new PartitionName(topic.name(), row.partitionIndex()),
+                            new GroupPosition(
                                     row.committedOffset(),
                                     row.committedLeaderEpoch(),
                                     Objects.requireNonNullElse(row.committedMetadata(), "")));
-                    noteServed(request.groupId(), new At(topic.name(), row.partitionIndex()), row.committedOffset());
+                    noteServed(
+                            request.groupId(),
+                            new PartitionName(topic.name(), row.partitionIndex()),
+                            row.committedOffset());
                 }
                 result.partitions()
                         .add(new OffsetCommitResponseData.OffsetCommitResponsePartition()
@@ -304,17 +307,18 @@ public final class SourceGroups {
         if (refusal(node, id) != Errors.NONE) {
             return group.setErrorCode(refusal(node, id).code());
         }
-        Map<At, There> offsets = committed.getOrDefault(id, Map.of());
-        List<At> partitions = asked.topics() == null
+        Map<PartitionName, GroupPosition> offsets = committed.getOrDefault(id, Map.of());
+        List<PartitionName> partitions = asked.topics() == null
                 ? List.copyOf(offsets.keySet())
                 : asked.topics().stream()
-                        .flatMap(topic -> topic.partitionIndexes().stream().map(p -> new At(topic.name(), p)))
+                        .flatMap(
+                                topic -> topic.partitionIndexes().stream().map(p -> new PartitionName(topic.name(), p)))
                         .toList();
-        for (At at : partitions) {
+        for (PartitionName at : partitions) {
             OffsetFetchResponsePartitions row = new OffsetFetchResponsePartitions()
                     .setPartitionIndex(at.partition())
                     .setCommittedOffset(-1);
-            There there = offsets.get(at);
+            GroupPosition there = offsets.get(at);
             if (stable && (at.equals(pending.get(id)) || unstable.contains(List.of(id, at)))) {
                 row.setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code());
             } else if (there != null) {

@@ -1,7 +1,7 @@
 package io.kagami.sim.source;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState.Delivery;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.PrivateMessage;
 import java.util.Comparator;
 import java.util.EnumSet;
@@ -80,7 +80,7 @@ public final class SourceShareGroups {
     }
 
     private final Source source;
-    private final Map<String, Map<At, State>> groups = new TreeMap<>();
+    private final Map<String, Map<PartitionName, State>> groups = new TreeMap<>();
 
     /** Groups with a member, by their topic. */
     public final Map<String, String> active = new TreeMap<>();
@@ -101,8 +101,8 @@ public final class SourceShareGroups {
     }
 
     public State state(String group, String topic, int partition) {
-        return groups.computeIfAbsent(group, any -> new TreeMap<>(Comparator.comparing(At::toString)))
-                .computeIfAbsent(new At(topic, partition), any -> new State());
+        return groups.computeIfAbsent(group, any -> new TreeMap<>(Comparator.comparing(PartitionName::toString)))
+                .computeIfAbsent(new PartitionName(topic, partition), any -> new State());
     }
 
     public void clear() {
@@ -229,7 +229,7 @@ public final class SourceShareGroups {
             return null;
         }
         fencingReads += leaderEpoch > topic.partitions.get(partition).epoch ? 1 : 0;
-        return groups.getOrDefault(group, Map.of()).get(new At(topic.name, partition));
+        return groups.getOrDefault(group, Map.of()).get(new PartitionName(topic.name, partition));
     }
 
     private static short error(State state, int leaderEpoch) {

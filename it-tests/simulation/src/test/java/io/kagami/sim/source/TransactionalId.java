@@ -2,8 +2,8 @@ package io.kagami.sim.source;
 
 import io.kagami.broker.core.txn.Txn;
 import io.kagami.broker.core.txn.TxnPhase;
-import io.kagami.mirror.core.group.GroupRules.There;
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -65,7 +65,7 @@ public final class TransactionalId {
         }
     }
 
-    private record Offset(String group, At at, There value) {}
+    private record Offset(String group, PartitionName at, GroupPosition value) {}
 
     private record Marker(long producerId, short epoch, boolean commit) {}
 
@@ -136,7 +136,9 @@ public final class TransactionalId {
         List<SimpleRecord> records = new ArrayList<>();
         offsets.forEach((partition, value) -> {
             Offset offset = new Offset(
-                    group, new At(partition.topic(), partition.partition()), new There(value, -1, "of " + group));
+                    group,
+                    new PartitionName(partition.topic(), partition.partition()),
+                    new GroupPosition(value, -1, "of " + group));
             open.offsets.add(offset);
             records.add(source.groups.prepare(group, offset.at(), offset.value()));
         });

@@ -6,6 +6,7 @@ import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.coordinator.cut.core.ProvenCut;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.loop.Halt;
@@ -168,7 +169,7 @@ final class CutKeeper {
             endSession();
             return stored.delete(() -> !inUse.getAsBoolean()).thenAccept(deleted -> invalid &= !deleted);
         }
-        if (topics.isEmpty() || forwarded.isPresent() || !mirror.cluster().hasFormat8()) {
+        if (topics.isEmpty() || forwarded.isPresent() || !mirror.cluster().supports(Feature.FAILOVER_OPTIONS)) {
             endSession();
             halted = topics.isEmpty() ? null : forwarded.orElseGet(StatusCode.CUT_NEEDS_UPGRADE::of);
             return CompletableFuture.completedFuture(null);

@@ -3,7 +3,7 @@ package io.kagami.mirror.coordinator.cut;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.sync.RowCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -162,7 +162,7 @@ final class CutRows {
                 String[] parts = name.split("/", 3);
                 ByteBuffer in = row.duplicate();
                 boolean transactional = in.get() != 0;
-                Map<Integer, There> offsets = new TreeMap<>();
+                Map<Integer, GroupPosition> offsets = new TreeMap<>();
                 for (int left = ByteUtils.readUnsignedVarint(in); left > 0; left--) {
                     offsets.put(ByteUtils.readVarint(in), RowCodec.readOffset(in));
                 }

@@ -2,11 +2,11 @@ package io.kagami.mirror.coordinator.cut;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
 import io.kagami.protocol.client.ClusterMetadata;
@@ -34,9 +34,9 @@ record CutScope(Local local, List<Topic> topics, Set<String> gone, Topic offsets
             return new Topic(topic.name(), topic.topicId(), topic.partitions(), topic.forwardingIndex());
         }
 
-        List<At> all() {
+        List<PartitionName> all() {
             return IntStream.range(0, partitions)
-                    .mapToObj(number -> new At(name, number))
+                    .mapToObj(number -> new PartitionName(name, number))
                     .toList();
         }
     }
@@ -108,7 +108,7 @@ record CutScope(Local local, List<Topic> topics, Set<String> gone, Topic offsets
         return new Topic(name, found.topicId(), found.partitions().size(), 0);
     }
 
-    List<At> mirroredPartitions() {
+    List<PartitionName> mirroredPartitions() {
         return topics.stream().flatMap(topic -> topic.all().stream()).toList();
     }
 }

@@ -6,6 +6,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.cut.core.CutTracker;
 import io.kagami.mirror.coordinator.cut.core.SourceEnds;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.cut.Piece;
 import io.kagami.mirror.core.cut.PieceScan;
@@ -15,7 +16,6 @@ import io.kagami.mirror.peer.LeaderCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceLogs;
@@ -69,13 +69,13 @@ final class CutSession {
     private final CutScope scope;
     private final SourceLogs sourceLogs;
     private final CutTracker tracker;
-    private final List<At> logs;
+    private final List<PartitionName> logs;
     /** The mirror's logs. */
-    private final Map<MirrorPartition, At> partitions = new LinkedHashMap<>();
+    private final Map<MirrorPartition, PartitionName> partitions = new LinkedHashMap<>();
 
-    private final Map<At, Long> piecesFrom = new HashMap<>();
-    private final Map<At, Long> offsetsPositions = new LinkedHashMap<>();
-    private final Map<At, Long> statePositions = new LinkedHashMap<>();
+    private final Map<PartitionName, Long> piecesFrom = new HashMap<>();
+    private final Map<PartitionName, Long> offsetsPositions = new LinkedHashMap<>();
+    private final Map<PartitionName, Long> statePositions = new LinkedHashMap<>();
     /** Why the current round could not read all of the source, or null. */
     private Throwable readFailure;
     /** From this time on, the source is not read before its metadata has confirmed the scope. */
@@ -106,7 +106,7 @@ final class CutSession {
     }
 
     /** No cut of this session is below this offset. */
-    long startOffset(At log) {
+    long startOffset(PartitionName log) {
         return piecesFrom.get(log);
     }
 
@@ -123,7 +123,7 @@ final class CutSession {
         return list(logs, OffsetQuery.LAST_STABLE)
                 .thenCompose(stable -> {
                     stable.forEach((at, found) -> piecesFrom.put(at, found.offset()));
-                    for (At at : scope.offsets().all()) {
+                    for (PartitionName at : scope.offsets().all()) {
                         offsetsPositions.put(at, piecesFrom.get(at));
                         tracker.onOffsets(at, piecesFrom.get(at), null, Collections.emptySortedMap());
                     }
@@ -216,7 +216,7 @@ final class CutSession {
     private static Throwable classify(Throwable failure) {
         Throwable cause = Causes.of(failure);
         if (cause instanceof SourceLogs.Unreadable unreadable) {
-            At at = unreadable.partition();
+            PartitionName at = unreadable.partition();
             if (unreadable.error() == Errors.TOPIC_AUTHORIZATION_FAILED) {
                 return new Halt(StatusCode.CUT_DENIED.of(at.topic()));
             } else if (unreadable.error() == Errors.OFFSET_OUT_OF_RANGE) {
@@ -226,7 +226,7 @@ final class CutSession {
         return cause;
     }
 
-    private static String name(At at) {
+    private static String name(PartitionName at) {
         return at.topic() + "-" + at.partition();
     }
 
@@ -248,21 +248,21 @@ final class CutSession {
         return tracker.obstacle().map(found -> found.code().of(Texts.named(found.names(), Printable::of)));
     }
 
-    private CompletableFuture<Map<At, Offset>> list(List<At> some, OffsetQuery query) {
+    private CompletableFuture<Map<PartitionName, Offset>> list(List<PartitionName> some, OffsetQuery query) {
         return sourceLogs.list(List.of(some), query).thenApply(results -> results.get(0));
     }
 
     private CompletableFuture<SourceEnds> readEnds() {
         long readAtMs = mirror.executor().elapsedMs();
-        List<At> states = tracker.counts() ? scope.states().all() : List.of();
+        List<PartitionName> states = tracker.counts() ? scope.states().all() : List.of();
         OffsetQuery query = OffsetQuery.HIGH_WATERMARK;
         return list(states, query).thenCompose(before -> sourceLogs
                 .list(List.of(states, logs, states), query)
                 .thenCompose(inner -> list(states, query).thenApply(after -> {
-                    Map<At, SourceEnds.End> ends = new HashMap<>();
+                    Map<PartitionName, SourceEnds.End> ends = new HashMap<>();
                     inner.get(1).forEach((at, end) -> ends.put(at, new SourceEnds.End(end.broker(), end.offset())));
                     Map<Integer, SourceEnds.Bracket> brackets = new HashMap<>();
-                    for (At at : states) {
+                    for (PartitionName at : states) {
                         Offset justBefore = inner.get(0).get(at);
                         brackets.put(
                                 at.partition(),
@@ -303,7 +303,7 @@ final class CutSession {
         }
     }
 
-    private void onOffsets(At at, BatchView batch) {
+    private void onOffsets(PartitionName at, BatchView batch) {
         SortedMap<Long, OffsetRecord> records = new TreeMap<>();
         if (!batch.control()) {
             batch.forEach(INFLATED_BYTES_MAX, each -> mirror.internalRecords()
@@ -319,7 +319,7 @@ final class CutSession {
     /** The ends come from ListOffsets, because a new leader's fetch responses can have an outdated high watermark. */
     private CompletableFuture<?> readStates() {
         return list(scope.states().all(), OffsetQuery.HIGH_WATERMARK).thenCompose(ends -> {
-            Map<At, Long> behind = new LinkedHashMap<>(statePositions);
+            Map<PartitionName, Long> behind = new LinkedHashMap<>(statePositions);
             behind.entrySet()
                     .removeIf(each -> each.getValue() >= ends.get(each.getKey()).offset());
             return sourceLogs
@@ -335,7 +335,7 @@ final class CutSession {
         });
     }
 
-    private long onStates(At at, long from, ByteBuffer batches) {
+    private long onStates(PartitionName at, long from, ByteBuffer batches) {
         long nowMs = mirror.executor().elapsedMs();
         return decode(
                 at,
@@ -347,7 +347,7 @@ final class CutSession {
     }
 
     /** Returns the offset after the last batch. */
-    private long decode(At at, long from, ByteBuffer batches, Consumer<BatchView> reader) {
+    private long decode(PartitionName at, long from, ByteBuffer batches, Consumer<BatchView> reader) {
         long next = from;
         try {
             for (BatchView batch : RecordBatches.of(batches)) {

@@ -2,11 +2,11 @@ package io.kagami.mirror.coordinator.cut;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceGroups;
 import io.kagami.protocol.Printable;
@@ -23,7 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 final class SourceOffsets implements SourceGroups.Reader {
     interface Receiver {
         /** @param pending the partitions whose offsets an unfinished commit withholds */
-        void accept(String group, Map<At, There> committed, Set<At> pending);
+        void accept(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending);
     }
 
     private final Receiver receiver;
@@ -38,20 +38,29 @@ final class SourceOffsets implements SourceGroups.Reader {
 
     /** Reads the listed groups and the named ones, as far as the mirror selects them. */
     static CompletableFuture<Void> readAll(
-            MirrorContext mirror, SourceCluster source, Set<String> named, Set<At> partitions, Receiver receiver) {
+            MirrorContext mirror,
+            SourceCluster source,
+            Set<String> named,
+            Set<PartitionName> partitions,
+            Receiver receiver) {
         SourceOffsets reader = new SourceOffsets(receiver);
         reader.of(mirror, source, named, partitions).read();
         return reader.result;
     }
 
     static CompletableFuture<Void> readNamed(
-            MirrorContext mirror, SourceCluster source, Set<String> groups, Set<At> partitions, Receiver receiver) {
+            MirrorContext mirror,
+            SourceCluster source,
+            Set<String> groups,
+            Set<PartitionName> partitions,
+            Receiver receiver) {
         SourceOffsets reader = new SourceOffsets(receiver);
         reader.of(mirror, source, groups, partitions).readKnown();
         return reader.result;
     }
 
-    private SourceGroups of(MirrorContext mirror, SourceCluster source, Set<String> named, Set<At> partitions) {
+    private SourceGroups of(
+            MirrorContext mirror, SourceCluster source, Set<String> named, Set<PartitionName> partitions) {
         TopicSelector selected = mirror.config().syncs().groups();
         Set<String> known = named.stream().filter(selected::matches).collect(Collectors.toSet());
         return new SourceGroups(

@@ -10,6 +10,7 @@ import io.kagami.mirror.coordinator.stop.PendingStop;
 import io.kagami.mirror.coordinator.stop.Receipts;
 import io.kagami.mirror.coordinator.stop.Upstream;
 import io.kagami.mirror.coordinator.tail.TailWatch;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
@@ -18,7 +19,6 @@ import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.LossLedger.Wait;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -305,7 +305,7 @@ public final class ReadinessCheck {
 
     /** Returns the largest lag, or -1 if one is unknown. */
     private long checkPartitions(StatusSnapshot statuses) {
-        Map<At, PartitionStatus> reported = statuses.byPartition();
+        Map<PartitionName, PartitionStatus> reported = statuses.byPartition();
         Findings states = new Findings();
         Findings lags = new Findings();
         LongSummaryStatistics lagsMs = new LongSummaryStatistics();
@@ -357,17 +357,18 @@ public final class ReadinessCheck {
     }
 
     /** A finding names only its first few subjects, so they must be those that describe lists first. */
-    private List<LocalTopic> worstFirst(Map<At, PartitionStatus> reported) {
+    private List<LocalTopic> worstFirst(Map<PartitionName, PartitionStatus> reported) {
         Descriptions descriptions = new Descriptions(mirror, source, receipts, topic -> Map.of());
         Map<TopicSummary, LocalTopic> ranked = new TreeMap<>(TopicSummary.WORST_FIRST);
         active.forEach(topic -> ranked.put(descriptions.summary(topic, partitions(topic, reported)), topic));
         return List.copyOf(ranked.values());
     }
 
-    private List<PartitionStatus> partitions(LocalTopic topic, Map<At, PartitionStatus> reported) {
+    private List<PartitionStatus> partitions(LocalTopic topic, Map<PartitionName, PartitionStatus> reported) {
         return mirror.partitionsOf(topic).stream()
                 .map(id -> reported.getOrDefault(
-                        new At(id.topic(), id.partition()), PartitionStatus.unknown(id, "no leader has loaded it")))
+                        new PartitionName(id.topic(), id.partition()),
+                        PartitionStatus.unknown(id, "no leader has loaded it")))
                 .toList();
     }
 

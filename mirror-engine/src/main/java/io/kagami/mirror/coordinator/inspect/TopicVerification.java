@@ -4,12 +4,12 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.EndOffsets;
@@ -123,7 +123,7 @@ public final class TopicVerification {
     }
 
     private void onEnds(ClusterMetadata metadata, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends) {
-        Map<At, PartitionStatus> reported = statuses.byPartition();
+        Map<PartitionName, PartitionStatus> reported = statuses.byPartition();
         List<String> active = new ArrayList<>();
         List<String> stopped = new ArrayList<>();
         for (LocalTopic topic : selection.topics()) {
@@ -149,7 +149,8 @@ public final class TopicVerification {
             }
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
                 PartitionStatus part = reported.getOrDefault(
-                        new At(id.topic(), id.partition()), PartitionStatus.unknown(id, "no leader has loaded it"));
+                        new PartitionName(id.topic(), id.partition()),
+                        PartitionStatus.unknown(id, "no leader has loaded it"));
                 addRange(part, ends.get(SourceKey.of(topic, id.partition())), isStopped);
             }
         }

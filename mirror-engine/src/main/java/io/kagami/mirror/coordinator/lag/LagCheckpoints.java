@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.lag;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.lag.LagClock;
 import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -177,7 +178,7 @@ public final class LagCheckpoints {
                 clock.idleAtMs() != storedClock.idleAtMs() || clock.offsetsAtMs() != storedClock.offsetsAtMs();
         boolean silent = clock.idleAtMs() == previousMs;
         boolean due = forced || silent || memory.nowMs() - storedClock.nowMs() >= IDLE_MS;
-        if (mirror.cluster().hasFormat8() && (!changed.isEmpty() || (advanced && due))) {
+        if (mirror.cluster().supports(Feature.FORMAT_8) && (!changed.isEmpty() || (advanced && due))) {
             write(changed.entrySet().iterator(), then);
         } else {
             then.run();

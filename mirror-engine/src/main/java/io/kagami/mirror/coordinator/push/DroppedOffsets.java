@@ -2,12 +2,12 @@ package io.kagami.mirror.coordinator.push;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.Recreation;
 import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
 import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.source.TargetGroups;
 import io.kagami.mirror.source.TargetReaders.Readers;
@@ -60,9 +60,9 @@ final class DroppedOffsets {
 
     /** Completes with the offsets that are not as before. */
     CompletableFuture<List<Notice>> restore() {
-        Map<String, Map<At, Committed>> byGroup = new TreeMap<>();
+        Map<String, Map<PartitionName, Committed>> byGroup = new TreeMap<>();
         saved.offsets().forEach((key, offset) -> byGroup.computeIfAbsent(key.group(), any -> new HashMap<>())
-                .put(new At(topic, key.partition()), new Committed(offset.offset(), -1, offset.metadata())));
+                .put(new PartitionName(topic, key.partition()), new Committed(offset.offset(), -1, offset.metadata())));
         return peers.flow()
                 .each(byGroup.keySet(), PushPeers.GROUPS_AT_ONCE, group -> restore(group, byGroup.get(group)))
                 .thenApply(all -> Stream.concat(
@@ -71,8 +71,8 @@ final class DroppedOffsets {
                         .toList());
     }
 
-    private CompletableFuture<Void> restore(String group, Map<At, Committed> before) {
-        Map<At, Committed> wanted = new HashMap<>(before);
+    private CompletableFuture<Void> restore(String group, Map<PartitionName, Committed> before) {
+        Map<PartitionName, Committed> wanted = new HashMap<>(before);
         // A higher offset would skip the other records that this cluster has there.
         wanted.replaceAll((at, old) -> {
             long common = saved.commonOffsets().get(at.partition());
@@ -108,7 +108,7 @@ final class DroppedOffsets {
                 });
     }
 
-    private static String describe(String group, At at, Committed offset) {
+    private static String describe(String group, PartitionName at, Committed offset) {
         return group + " (" + offset.offset() + " in partition " + at.partition() + ")";
     }
 }

@@ -4,6 +4,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.coordinator.operation.Operation;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.Push;
@@ -58,7 +59,7 @@ final class HandoverCommand implements Runnable {
         operation.request().selection().topics().forEach(this::admit);
         List<String> names = open.stream().map(PushedTopic::name).toList();
         HandoverGroups groups = new HandoverGroups(peers, names);
-        if (!open.isEmpty() && !mirror.cluster().hasFormat8()) {
+        if (!open.isEmpty() && !mirror.cluster().supports(Feature.COPY_BACK)) {
             operation.warn(StatusCode.HANDOVER_RETAINS_NOTHING.of());
         }
         Flow.attempt(() -> {

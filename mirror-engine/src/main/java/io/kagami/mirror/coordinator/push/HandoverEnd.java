@@ -1,5 +1,6 @@
 package io.kagami.mirror.coordinator.push;
 
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.group.SyncedOffset;
@@ -82,8 +83,8 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
      * disk in time. A compacted log must be retained as it is at one moment.
      */
     CompletableFuture<?> retainAhead(Runnable onProgress) {
-        boolean possible =
-                peers.mirror().cluster().hasFormat8() && !peers.mirror().compacted(topic.name());
+        boolean possible = peers.mirror().cluster().supports(Feature.COPY_BACK)
+                && !peers.mirror().compacted(topic.name());
         return peers.flow().each(possible ? topic.partitions() : List.<MirrorPartition>of(), COPIES_AT_ONCE, id -> {
             PushProgress progress = topic.push().partitions().get(id.partition());
             Range range =

@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.push.TargetMemory;
@@ -13,7 +14,6 @@ import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
@@ -64,7 +64,7 @@ final class HandoverGroups {
     private final HandoverGroupConfigs configs;
     private final Set<String> topics;
     private final Map<String, Outcome> outcomes = new HashMap<>();
-    private final Map<At, Long> startOffsets = new HashMap<>();
+    private final Map<PartitionName, Long> startOffsets = new HashMap<>();
 
     /** By topic, the commits that are decided and not stored yet. */
     private final Map<String, Map<GroupPartition, SeenOffset>> intended = new TreeMap<>();
@@ -230,18 +230,18 @@ final class HandoverGroups {
                         .thenCompose(done -> configs.copy(groups.keySet(), () -> false))));
     }
 
-    private static <T> CompletableFuture<Map<At, T>> noneIfRefused(Throwable failure) {
+    private static <T> CompletableFuture<Map<PartitionName, T>> noneIfRefused(Throwable failure) {
         return TargetGroups.isRefusal(Causes.of(failure))
                 ? completedFuture(Map.of())
                 : CompletableFuture.failedFuture(failure);
     }
 
     /** The offsets that the target must get. */
-    private CompletableFuture<Map<At, Committed>> changes(String group, Standing standing) {
+    private CompletableFuture<Map<PartitionName, Committed>> changes(String group, Standing standing) {
         if (standing.offsets().isEmpty()) {
             return completedFuture(Map.of());
         }
-        Set<At> partitions = new LinkedHashSet<>(standing.offsets().keySet());
+        Set<PartitionName> partitions = new LinkedHashSet<>(standing.offsets().keySet());
         if (standing.isShare()) {
             partitions.addAll(allPartitions(standing));
         }
@@ -255,17 +255,17 @@ final class HandoverGroups {
     }
 
     /** Of the topics for which the group has an offset. */
-    private List<At> allPartitions(Standing standing) {
+    private List<PartitionName> allPartitions(Standing standing) {
         return standing.offsets().keySet().stream()
-                .map(At::topic)
+                .map(PartitionName::topic)
                 .distinct()
                 .flatMap(topic -> IntStream.range(
                                 0, pushed(topic).push().partitions().size())
-                        .mapToObj(partition -> new At(topic, partition)))
+                        .mapToObj(partition -> new PartitionName(topic, partition)))
                 .toList();
     }
 
-    private void intend(String group, At at, SeenOffset offset) {
+    private void intend(String group, PartitionName at, SeenOffset offset) {
         intended.computeIfAbsent(at.topic(), any -> new HashMap<>())
                 .put(new GroupPartition(group, at.partition()), offset);
     }
@@ -274,9 +274,9 @@ final class HandoverGroups {
      * The partitions for which neither cluster has an offset, such as one that was added while a share group was empty. Kafka 4.2 would start them at
      * their end. Members that subscribe to the topic on the target have started them already.
      */
-    private CompletableFuture<List<At>> unstarted(
-            String group, Standing standing, Set<At> partitions, Map<At, Long> onTarget) {
-        List<At> missing = partitions.stream()
+    private CompletableFuture<List<PartitionName>> unstarted(
+            String group, Standing standing, Set<PartitionName> partitions, Map<PartitionName, Long> onTarget) {
+        List<PartitionName> missing = partitions.stream()
                 .filter(at -> !standing.offsets().containsKey(at) && !onTarget.containsKey(at))
                 .toList();
         return missing.isEmpty()
@@ -286,9 +286,13 @@ final class HandoverGroups {
                         .toList());
     }
 
-    private Map<At, Committed> changedOffsets(
-            String group, Standing standing, Map<At, Long> onTarget, List<At> unstarted, boolean withRanges) {
-        Map<At, Committed> changes = new HashMap<>();
+    private Map<PartitionName, Committed> changedOffsets(
+            String group,
+            Standing standing,
+            Map<PartitionName, Long> onTarget,
+            List<PartitionName> unstarted,
+            boolean withRanges) {
+        Map<PartitionName, Committed> changes = new HashMap<>();
         standing.offsets().keySet().forEach(at -> outcome(at.topic()).repeats().remove(group));
         standing.offsets().forEach((at, own) -> {
             GroupPartition key = new GroupPartition(group, at.partition());
@@ -311,7 +315,7 @@ final class HandoverGroups {
                 intend(group, at, new SeenOffset(found, own.offset()));
             }
         });
-        for (At at : unstarted) {
+        for (PartitionName at : unstarted) {
             changes.put(at, Committed.of(ShareState.at(0)));
             intend(group, at, new SeenOffset(-1, 0));
         }
@@ -373,7 +377,7 @@ final class HandoverGroups {
         } else if (found > own) {
             return found <= pushedFrom;
         }
-        long start = startOffsets.getOrDefault(new At(topic.name(), partition), -1L);
+        long start = startOffsets.getOrDefault(new PartitionName(topic.name(), partition), -1L);
         if (start < 0) {
             throw new Refused(
                     Errors.LEADER_NOT_AVAILABLE.code(),
@@ -390,7 +394,7 @@ final class HandoverGroups {
                         false)
                 .thenCompose(statuses -> {
                     statuses.forEach(status -> startOffsets.merge(
-                            new At(status.id().topic(), status.id().partition()),
+                            new PartitionName(status.id().topic(), status.id().partition()),
                             status.description().destinationStartOffset(),
                             Math::max));
                     return read();

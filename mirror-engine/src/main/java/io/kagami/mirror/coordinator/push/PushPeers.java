@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.tail.Tails;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.TargetConfigs;
 import io.kagami.mirror.core.push.PushProgress;
@@ -15,7 +16,6 @@ import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPushes;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -140,7 +140,7 @@ record PushPeers(
 
     CompletableFuture<List<TargetLog>> logsOf(TargetTopics.Topic topic) {
         return Tasks.all(IntStream.range(0, topic.partitions())
-                .mapToObj(number -> logs.read(new At(topic.name(), number)))
+                .mapToObj(number -> logs.read(new PartitionName(topic.name(), number)))
                 .toList());
     }
 

@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator.push;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.HeldRecords;
 import io.kagami.mirror.core.config.TargetConfigs;
@@ -311,7 +312,7 @@ final class PushPlan {
         if (!obstacles.isEmpty()
                 || !suspect
                 || peers.mirror().compacted(local.name())
-                || !peers.mirror().cluster().hasFormat9()) {
+                || !peers.mirror().cluster().supports(Feature.LAST_COPY)) {
             return completedFuture(obstacles);
         }
         List<MirrorPartition> ids = peers.mirror().partitionsOf(local).subList(0, logs.size());

@@ -7,6 +7,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Runner;
 import io.kagami.mirror.coordinator.operation.Steps;
 import io.kagami.mirror.coordinator.restore.core.RefillProgress;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
@@ -90,7 +91,7 @@ public final class Restores implements Steps<Restores.Next> {
     public CompletionStage<Next> run(Next next, BooleanSupplier current) {
         List<LocalTopic> topics = mirror.cluster().topicsOf(mirror.name()).stream()
                 .filter(topic -> topic.role().refill() == Refill.RECOPY
-                        ? mirror.cluster().hasFormat8()
+                        ? mirror.cluster().supports(Feature.ROLE_RULES)
                         : topic.role().refill() != Refill.NONE)
                 .toList();
         firstSeenMs.keySet().retainAll(new HashSet<>(topics));

@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.Failure;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.KnownCommon;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
@@ -117,7 +118,7 @@ public final class ExistingTopicCheck {
     }
 
     private void identify(TruncationPreview preview) {
-        if (!mirror.cluster().hasFormat9()) {
+        if (!mirror.cluster().supports(Feature.LAST_COPY)) {
             refuseId("their records are compared only once all nodes are upgraded");
         } else if (!preview.problems().isEmpty()) {
             decide(preview);

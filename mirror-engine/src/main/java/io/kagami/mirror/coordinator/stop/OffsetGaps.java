@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.lag.LagMemory;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.stop.GapReview.Planned;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.core.stop.Receipt;
@@ -14,7 +15,6 @@ import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PartitionStatus;
@@ -54,14 +54,15 @@ public final class OffsetGaps {
     /** @param size or {@link OffsetGap#AUTO} */
     GapReview review(List<LocalTopic> topics, StatusSnapshot statuses, long size) {
         lags.observe(statuses);
-        Map<At, PartitionStatus> parts = statuses.byPartition();
+        Map<PartitionName, PartitionStatus> parts = statuses.byPartition();
         Map<String, List<Planned>> plans = new TreeMap<>();
         List<String> withoutEnd = new ArrayList<>();
         List<String> withoutRate = new ArrayList<>();
         List<String> tooLarge = new ArrayList<>();
         for (LocalTopic topic : topics) {
             for (MirrorPartition id : mirror.partitionsOf(topic)) {
-                Optional<PartitionStatus> part = Optional.ofNullable(parts.get(new At(id.topic(), id.partition())));
+                Optional<PartitionStatus> part =
+                        Optional.ofNullable(parts.get(new PartitionName(id.topic(), id.partition())));
                 LagSample sample = lags.sample(id);
                 long sourceEnd = Math.max(
                         sample.sourceEnd(),

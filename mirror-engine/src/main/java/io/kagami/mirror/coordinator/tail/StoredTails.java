@@ -1,6 +1,7 @@
 package io.kagami.mirror.coordinator.tail;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -80,7 +81,9 @@ final class StoredTails {
     CompletableFuture<Void> flush() {
         return inOrder.run(() -> {
             CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
-            for (int rows = mirror.cluster().hasFormat9() ? changed.size() : 0; rows > 0; rows -= ROWS_PER_WRITE) {
+            for (int rows = mirror.cluster().supports(Feature.SOURCE_TAIL) ? changed.size() : 0;
+                    rows > 0;
+                    rows -= ROWS_PER_WRITE) {
                 written = written.thenCompose(before -> writeOldest());
             }
             return written;

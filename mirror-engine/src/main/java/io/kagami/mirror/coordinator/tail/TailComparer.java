@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.tail.Tails.Reading;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls;
@@ -104,7 +105,7 @@ final class TailComparer {
         return reading.unknown() == null
                 && reading.startOffset() < reading.stableOffset()
                 && reading.key().partition() < reading.topic().partitions()
-                && mirror.cluster().hasFormat9();
+                && mirror.cluster().supports(Feature.LAST_COPY);
     }
 
     private Attempt last(Reading reading) {

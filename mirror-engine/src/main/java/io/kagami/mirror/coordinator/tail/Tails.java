@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.tail;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.coordinator.stop.Receipts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
@@ -139,7 +140,7 @@ public final class Tails {
 
     /** The saved ranges, by partition. They are measured again, because the source may have given their offsets to other records. */
     public CompletableFuture<Map<Integer, TailRange>> saved(LocalTopic topic) {
-        if (!mirror.cluster().hasFormat9()) {
+        if (!mirror.cluster().supports(Feature.SOURCE_TAIL)) {
             return CompletableFuture.completedFuture(Map.of());
         }
         return stored.load().thenCompose(loaded -> {

@@ -1,6 +1,6 @@
 package io.kagami.mirror.core.cut;
 
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import java.util.Map;
 
 /**
@@ -9,4 +9,4 @@ import java.util.Map;
  * @param transactional whether the group was seen to commit them in transactions
  * @param offsets by partition
  */
-public record GroupOffsets(String group, String topic, boolean transactional, Map<Integer, There> offsets) {}
+public record GroupOffsets(String group, String topic, boolean transactional, Map<Integer, GroupPosition> offsets) {}

@@ -10,9 +10,6 @@ import java.util.function.LongToIntFunction;
 public final class GroupRules {
     private GroupRules() {}
 
-    /** @param offset as committed on the source; negative if there is none */
-    public record There(long offset, int leaderEpoch, String metadata) {}
-
     /** The destination's log of the partition. */
     public record Log(long startOffset, long highWatermark, int leaderEpoch) {
         public long clamp(long offset) {
@@ -95,7 +92,7 @@ public final class GroupRules {
      *
      * @param epochAt epoch of the destination's batch that holds an offset, or -1
      */
-    public static int epoch(There source, long offset, Log log, LongToIntFunction epochAt) {
+    public static int epoch(GroupPosition source, long offset, Log log, LongToIntFunction epochAt) {
         int epoch = source.leaderEpoch();
         if (offset != source.offset()) {
             epoch = offset > log.startOffset() ? epochAt.applyAsInt(offset - 1) : -1;

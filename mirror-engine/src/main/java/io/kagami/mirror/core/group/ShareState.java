@@ -1,6 +1,5 @@
 package io.kagami.mirror.core.group;
 
-import io.kagami.mirror.core.group.GroupRules.There;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -172,8 +171,8 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
         return (value >>> 1) ^ -(value & 1);
     }
 
-    public There toOffset() {
-        return new There(startOffset, -1, metadata());
+    public GroupPosition toOffset() {
+        return new GroupPosition(startOffset, -1, metadata());
     }
 
     /** Whether a leader of this cluster has written it, and not a mirror or an operator. */

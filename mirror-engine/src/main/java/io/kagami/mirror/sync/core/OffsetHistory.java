@@ -1,6 +1,6 @@
 package io.kagami.mirror.sync.core;
 
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,9 +14,9 @@ import java.util.Optional;
  */
 public record OffsetHistory(List<Entry> entries) {
     /** @param round the first whose end offsets were read after the value */
-    public record Entry(long round, There value) {}
+    public record Entry(long round, GroupPosition value) {}
 
-    public static OffsetHistory of(long round, There value) {
+    public static OffsetHistory of(long round, GroupPosition value) {
         return new OffsetHistory(List.of(new Entry(round, value)));
     }
 
@@ -25,7 +25,7 @@ public record OffsetHistory(List<Entry> entries) {
     }
 
     /** The metadata counts only for a share group, whose acknowledgements it has. */
-    public boolean endsWith(There value) {
+    public boolean endsWith(GroupPosition value) {
         return latestOffset() == value.offset()
                 && (!ShareState.isIn(value.metadata())
                         || value.metadata()
@@ -33,7 +33,7 @@ public record OffsetHistory(List<Entry> entries) {
     }
 
     /** Empty if the offset was first read after that round. */
-    public Optional<There> at(long round) {
+    public Optional<GroupPosition> at(long round) {
         return entries.stream()
                 .filter(entry -> entry.round() <= round)
                 .reduce((earlier, later) -> later)
@@ -41,7 +41,7 @@ public record OffsetHistory(List<Entry> entries) {
     }
 
     /** The value in that round, or else the oldest that is known. */
-    public There nearest(long round) {
+    public GroupPosition nearest(long round) {
         return at(round).orElse(entries.get(0).value());
     }
 
@@ -50,7 +50,7 @@ public record OffsetHistory(List<Entry> entries) {
      *
      * @param kept the earlier rounds whose values are still needed
      */
-    public OffsetHistory with(long round, There value, NavigableSet<Long> kept) {
+    public OffsetHistory with(long round, GroupPosition value, NavigableSet<Long> kept) {
         List<Entry> all = new ArrayList<>();
         long from = round;
         for (Entry entry : entries) {

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
@@ -46,7 +46,7 @@ class CutRowsTest {
     @Test
     void group() {
         GroupOffsets group =
-                new GroupOffsets("a/\u00e4/" + "b".repeat(32_000), "t", true, Map.of(1, new There(5, -1, "m")));
+                new GroupOffsets("a/\u00e4/" + "b".repeat(32_000), "t", true, Map.of(1, new GroupPosition(5, -1, "m")));
 
         assertThat(hex(CutRows.bytes(group))).isEqualTo("01" + "01" + "020a01" + "016d");
         assertThat(CutRows.groups(Map.of(CutRows.groupRow(group), CutRows.bytes(group))))

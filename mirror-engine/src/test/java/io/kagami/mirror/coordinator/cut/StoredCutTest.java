@@ -7,7 +7,7 @@ import io.kagami.mirror.Ports;
 import io.kagami.mirror.coordinator.cut.core.ProvenCut;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.ManualLoop;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -45,7 +45,7 @@ class StoredCutTest {
     }
 
     private static GroupOffsets group(String name, long offset) {
-        return new GroupOffsets(name, "t", true, Map.of(0, new There(offset, -1, "")));
+        return new GroupOffsets(name, "t", true, Map.of(0, new GroupPosition(offset, -1, "")));
     }
 
     private ProvenCut cut(long endOffset, GroupOffsets... groups) {

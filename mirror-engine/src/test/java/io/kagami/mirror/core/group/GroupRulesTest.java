@@ -3,7 +3,6 @@ package io.kagami.mirror.core.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.group.GroupRules.Log;
-import io.kagami.mirror.core.group.GroupRules.There;
 import io.kagami.mirror.core.group.GroupRules.Verdict;
 import io.kagami.mirror.core.group.SyncedOffset.State;
 import java.util.concurrent.atomic.AtomicLong;
@@ -53,7 +52,7 @@ class GroupRulesTest {
         assertThat(verdict.commit()).as(what).isEqualTo(committed != null);
         if (committed != null) {
             assertThat(verdict.offset()).as(what).isEqualTo(committed);
-            assertThat(GroupRules.epoch(new There(source, epoch, ""), verdict.offset(), LOG, o -> (int) o / 20))
+            assertThat(GroupRules.epoch(new GroupPosition(source, epoch, ""), verdict.offset(), LOG, o -> (int) o / 20))
                     .as(what)
                     .isEqualTo(committedEpoch);
             assertThat(verdict.back()).as(what).isEqualTo(here != null && here > committed);
@@ -128,7 +127,7 @@ class GroupRulesTest {
                 .isEqualTo(verdict);
         int committedEpoch = !verdict.commit()
                 ? -1
-                : GroupRules.epoch(new There(source, epoch, ""), verdict.offset(), log, offset -> {
+                : GroupRules.epoch(new GroupPosition(source, epoch, ""), verdict.offset(), log, offset -> {
                     asked.set(offset);
                     return 3;
                 });

@@ -2,15 +2,15 @@ package io.kagami.mirror.sync.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class OffsetHistoryTest {
-    private static There at(long offset) {
-        return new There(offset, 3, "at " + offset);
+    private static GroupPosition at(long offset) {
+        return new GroupPosition(offset, 3, "at " + offset);
     }
 
     private static NavigableSet<Long> kept(Long... rounds) {

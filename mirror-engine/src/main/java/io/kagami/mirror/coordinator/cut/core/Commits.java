@@ -1,9 +1,9 @@
 package io.kagami.mirror.coordinator.cut.core;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.Piece;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
@@ -29,8 +29,8 @@ final class Commits {
 
     private record Key(Producer producer, TrackedLog log) {}
 
-    private final Map<At, TrackedLog> logs;
-    private final Predicate<At> expected;
+    private final Map<PartitionName, TrackedLog> logs;
+    private final Predicate<PartitionName> expected;
     /** By transactional ID. */
     private final Map<String, Deque<Commit>> waiting = new LinkedHashMap<>();
 
@@ -40,7 +40,7 @@ final class Commits {
     private final Set<Producer> fresh = new HashSet<>();
 
     private final Map<String, Long> quietOffsets = new HashMap<>();
-    private final Set<At> absent = new LinkedHashSet<>();
+    private final Set<PartitionName> absent = new LinkedHashSet<>();
     private long count;
     private long waitingSize;
     private long quietSize;
@@ -48,7 +48,7 @@ final class Commits {
     private boolean counted;
 
     /** @param expected whether a partition that is not among the logs is going to be mirrored */
-    Commits(Map<At, TrackedLog> logs, Predicate<At> expected) {
+    Commits(Map<PartitionName, TrackedLog> logs, Predicate<PartitionName> expected) {
         this.logs = logs;
         this.expected = expected;
     }
@@ -81,7 +81,7 @@ final class Commits {
         return true;
     }
 
-    private Key key(Commit commit, At at) {
+    private Key key(Commit commit, PartitionName at) {
         return new Key(
                 new Producer(commit.prepare().producerId(), commit.prepare().epoch()), logs.get(at));
     }
@@ -90,7 +90,7 @@ final class Commits {
         waiting.computeIfAbsent(commit.prepare().transactionalId(), id -> new ArrayDeque<>(1))
                 .add(commit);
         waitingSize += commit.size();
-        for (At at : commit.prepare().partitions()) {
+        for (PartitionName at : commit.prepare().partitions()) {
             if (logs.containsKey(at)) {
                 commit.expectMarker();
                 counted |= !commit.prepare().bumped();
@@ -112,7 +112,7 @@ final class Commits {
             waiting.remove(commit.prepare().transactionalId());
         }
         waitingSize -= commit.size();
-        for (At at : commit.prepare().partitions()) {
+        for (PartitionName at : commit.prepare().partitions()) {
             if (logs.containsKey(at)) {
                 Key key = key(commit, at);
                 chains.get(key).remove(commit);
@@ -123,7 +123,7 @@ final class Commits {
     }
 
     /** Whether the partition is going to be mirrored, and is not among the logs. */
-    boolean isAbsent(At at) {
+    boolean isAbsent(PartitionName at) {
         if (!logs.containsKey(at) && expected.test(at)) {
             absent.add(at);
         }
@@ -131,7 +131,7 @@ final class Commits {
     }
 
     /** The partitions for which {@link #isAbsent} was true. */
-    Set<At> absent() {
+    Set<PartitionName> absent() {
         return absent;
     }
 

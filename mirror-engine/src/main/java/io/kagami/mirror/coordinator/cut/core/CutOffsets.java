@@ -1,10 +1,10 @@
 package io.kagami.mirror.coordinator.cut.core;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.GroupOffsets;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
-import io.kagami.mirror.ports.LocalGroups.At;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -18,13 +18,13 @@ import java.util.function.Predicate;
 
 /** The committed offsets of the source's groups as of the cut. Each group's records in {@code __consumer_offsets} count as a log of their own. */
 final class CutOffsets {
-    record Key(String group, At at) {}
+    record Key(String group, PartitionName at) {}
 
     /**
      * @param value null for a deletion
      * @param logOffset of the record. As in Kafka, the later record wins, whichever is committed first. It is -1 for an offset from OffsetFetch.
      */
-    record Write(Key key, There value, long logOffset) {
+    record Write(Key key, GroupPosition value, long logOffset) {
         static Write of(OffsetRecord offset, long logOffset) {
             return new Write(new Key(offset.group(), offset.at()), offset.value(), logOffset);
         }
@@ -76,14 +76,14 @@ final class CutOffsets {
         return write == null ? 0 : write.size();
     }
 
-    void onFetched(String group, Map<At, There> offsets, Set<At> withheld) {
+    void onFetched(String group, Map<PartitionName, GroupPosition> offsets, Set<PartitionName> withheld) {
         onVisible(group);
         offsets.forEach((at, value) -> apply(new Write(new Key(group, at), value, -1)));
         withheld.stream().map(at -> new Key(group, at)).filter(stored).forEach(pending::add);
     }
 
     /** Takes only the offsets that were pending, and returns whether there were any. They can be later than the cut. */
-    boolean onRefetched(String group, Map<At, There> offsets, Set<At> withheld) {
+    boolean onRefetched(String group, Map<PartitionName, GroupPosition> offsets, Set<PartitionName> withheld) {
         onVisible(group);
         List<Key> settled = pending.stream()
                 .filter(key -> key.group().equals(group) && !withheld.contains(key.at()))
@@ -212,7 +212,7 @@ final class CutOffsets {
         }
         List<GroupOffsets> taken = new ArrayList<>();
         for (Row row : changed) {
-            Map<Integer, There> offsets = new TreeMap<>();
+            Map<Integer, GroupPosition> offsets = new TreeMap<>();
             rows.getOrDefault(row, Map.of()).forEach((partition, write) -> offsets.put(partition, write.value()));
             taken.add(new GroupOffsets(row.group(), row.topic(), transactional.contains(row), offsets));
         }

@@ -1,11 +1,11 @@
 package io.kagami.mirror.coordinator.cut.core;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.LogScan;
 import io.kagami.mirror.core.cut.Piece;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -40,7 +40,7 @@ public final class CutTracker {
     /** Above this, barriers are merged, which leaves one commit for each offset. */
     private static final int PLAIN_COMMITS_MAX = 20_000;
 
-    private final Map<At, TrackedLog> logs = new LinkedHashMap<>();
+    private final Map<PartitionName, TrackedLog> logs = new LinkedHashMap<>();
     /** By topic and partition. */
     private final Map<String, List<TrackedLog>> mirrored = new HashMap<>();
 
@@ -66,7 +66,7 @@ public final class CutTracker {
      * @param expected whether another partition is going to be mirrored
      * @param selected whether a group's offsets are synced
      */
-    public CutTracker(List<At> partitions, Predicate<At> expected, Predicate<String> selected) {
+    public CutTracker(List<PartitionName> partitions, Predicate<PartitionName> expected, Predicate<String> selected) {
         partitions.forEach(at -> logs.put(at, new TrackedLog(at, logs.size())));
         logs.values().stream().filter(log -> !log.isOffsetsLog()).forEach(log -> mirrored.computeIfAbsent(
                         log.at().topic(), topic -> new ArrayList<>())
@@ -81,12 +81,12 @@ public final class CutTracker {
      *
      * @param pending the partitions for which the source has returned UNSTABLE_OFFSET_COMMIT
      */
-    public void onFetched(String group, Map<At, There> committed, Set<At> pending) {
+    public void onFetched(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending) {
         offsets.onFetched(group, committed, pending);
     }
 
     /** They count as plain commits. */
-    public void onShareOffsets(String group, Map<At, There> read) {
+    public void onShareOffsets(String group, Map<PartitionName, GroupPosition> read) {
         read.forEach((at, value) -> offsets.onPlain(new CutOffsets.Write(new CutOffsets.Key(group, at), value, -1)));
     }
 
@@ -95,7 +95,7 @@ public final class CutTracker {
         return offsets.unfetched();
     }
 
-    public void onRefetched(String group, Map<At, There> committed, Set<At> pending) {
+    public void onRefetched(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending) {
         if (offsets.onRefetched(group, committed, pending)) {
             floor = null;
         }
@@ -131,12 +131,12 @@ public final class CutTracker {
     }
 
     /** -1 before the log's first scan. */
-    public long scannedOffset(At log) {
+    public long scannedOffset(PartitionName log) {
         return logs.get(log).scannedOffset();
     }
 
     /** Returns why this tracker cannot continue, if it cannot. */
-    public Optional<Notice> onScan(At at, LogScan scan) {
+    public Optional<Notice> onScan(PartitionName at, LogScan scan) {
         TrackedLog log = logs.get(at);
 
         if (!log.onTruncations(scan.truncations())) {
@@ -164,7 +164,7 @@ public final class CutTracker {
      * @param piece null unless the batch is transactional
      * @param records by their offset in the log
      */
-    public void onOffsets(At at, long endOffset, Piece piece, SortedMap<Long, OffsetRecord> records) {
+    public void onOffsets(PartitionName at, long endOffset, Piece piece, SortedMap<Long, OffsetRecord> records) {
         List<CutOffsets.Write> writes = new ArrayList<>(records.size());
         records.forEach((offset, record) -> writes.add(CutOffsets.Write.of(record, offset)));
         if (piece == null) {
@@ -350,7 +350,7 @@ public final class CutTracker {
     }
 
     /** The partitions that transactions have used, and that are going to be mirrored. */
-    public Set<At> absentPartitions() {
+    public Set<PartitionName> absentPartitions() {
         return Collections.unmodifiableSet(commits.absent());
     }
 

@@ -1,6 +1,6 @@
 package io.kagami.mirror.coordinator.cut.core;
 
-import io.kagami.mirror.ports.LocalGroups.At;
+import io.kagami.mirror.core.PartitionName;
 import java.util.Map;
 
 /**
@@ -9,7 +9,7 @@ import java.util.Map;
  * @param readAtMs when the round began, on the monotonic clock
  * @param states by partition of the transaction log; empty unless markers must be counted
  */
-public record SourceEnds(long readAtMs, Map<At, End> logs, Map<Integer, Bracket> states) {
+public record SourceEnds(long readAtMs, Map<PartitionName, End> logs, Map<Integer, Bracket> states) {
     public record End(int broker, long offset) {}
 
     /**

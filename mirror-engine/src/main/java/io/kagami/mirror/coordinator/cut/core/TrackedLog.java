@@ -1,10 +1,10 @@
 package io.kagami.mirror.coordinator.cut.core;
 
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.cut.Piece;
 import io.kagami.mirror.ports.InternalRecords;
-import io.kagami.mirror.ports.LocalGroups.At;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,7 +13,7 @@ import java.util.TreeSet;
 
 /** The pieces of one log that the cut has yet to decide. The log is a mirror partition, or a partition of the source's {@code __consumer_offsets}. */
 final class TrackedLog {
-    private final At at;
+    private final PartitionName at;
     private final int index;
     private final boolean offsetsLog;
     /** By producer ID. */
@@ -35,13 +35,13 @@ final class TrackedLog {
 
     private Cuts truncations;
 
-    TrackedLog(At at, int index) {
+    TrackedLog(PartitionName at, int index) {
         this.at = at;
         this.index = index;
         this.offsetsLog = at.topic().equals(InternalRecords.OFFSETS_TOPIC);
     }
 
-    At at() {
+    PartitionName at() {
         return at;
     }
 

@@ -3,10 +3,10 @@ package io.kagami.mirror.coordinator.cut.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.coordinator.cut.core.Source.Entry;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.Header.Kind;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.cut.TailScan;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -32,11 +32,11 @@ class CutHistoriesTest {
         private final Random random;
         private final Source source;
         private final int requestSteps;
-        private final Map<At, Integer> copied = new LinkedHashMap<>();
+        private final Map<PartitionName, Integer> copied = new LinkedHashMap<>();
         /** In percent, how often a log copies nothing in a round. A log without an entry copies everything. */
-        private final Map<At, Integer> lags = new HashMap<>();
+        private final Map<PartitionName, Integer> lags = new HashMap<>();
         /** By input partition, as the stored rows would have them. */
-        private final Map<At, Long> offsets = new HashMap<>();
+        private final Map<PartitionName, Long> offsets = new HashMap<>();
 
         private Follower follower;
         private int failurePercent;
@@ -95,7 +95,7 @@ class CutHistoriesTest {
                     offsets.keySet().removeIf(at -> at.topic().equals(group.topic()));
                     group.offsets()
                             .forEach((partition, value) ->
-                                    offsets.put(new At(group.topic(), partition), value.offset()));
+                                    offsets.put(new PartitionName(group.topic(), partition), value.offset()));
                 });
                 continued = true;
                 last = cut;
@@ -107,7 +107,7 @@ class CutHistoriesTest {
         }
 
         /** By offset, the values that are visible after a failover of what has been copied by now. */
-        private NavigableMap<Long, Long> failOver(At at) {
+        private NavigableMap<Long, Long> failOver(PartitionName at) {
             PartitionCut cut = last.topics().get(at.topic()).get(at.partition());
             List<Entry> log = source.logs.get(at).subList(0, copied.get(at)).stream()
                     .filter(entry -> !entry.compacted)
@@ -151,13 +151,13 @@ class CutHistoriesTest {
         }
 
         private void judge() {
-            Map<At, NavigableMap<Long, Long>> logs = new HashMap<>();
+            Map<PartitionName, NavigableMap<Long, Long>> logs = new HashMap<>();
             copied.keySet().forEach(at -> logs.put(at, failOver(at)));
             for (int stage = 0; stage < Source.STAGES; stage++) {
                 List<Long> consumed = new ArrayList<>();
                 List<Long> produced = new ArrayList<>();
                 for (int partition = 0; partition < Source.PARTITIONS; partition++) {
-                    At input = Source.data(stage, partition);
+                    PartitionName input = Source.data(stage, partition);
                     Map<Long, Long> taken = logs.get(input).headMap(offsets.getOrDefault(input, 0L));
                     consumed.addAll(taken.values());
                     produced.addAll(logs.get(Source.data(stage + 1, partition)).values());

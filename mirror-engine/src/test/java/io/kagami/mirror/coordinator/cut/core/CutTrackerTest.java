@@ -3,15 +3,15 @@ package io.kagami.mirror.coordinator.cut.core;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.LogScan;
 import io.kagami.mirror.core.cut.Piece;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.status.StatusCode;
 import java.lang.reflect.Field;
 import java.lang.reflect.Modifier;
@@ -33,18 +33,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** What {@link CutHistoriesTest} does not generate: plain commits, deletions, paused partitions and the size. */
 class CutTrackerTest {
-    private static final At IN = new At("in", 0);
-    private static final At OUT = new At("out", 0);
-    private static final At OFFSETS = new At(InternalRecords.OFFSETS_TOPIC, 0);
+    private static final PartitionName IN = new PartitionName("in", 0);
+    private static final PartitionName OUT = new PartitionName("out", 0);
+    private static final PartitionName OFFSETS = new PartitionName(InternalRecords.OFFSETS_TOPIC, 0);
 
     private final CutTracker tracker = new CutTracker(List.of(IN, OUT, OFFSETS), at -> false, group -> true);
-    private final Map<At, Long> ends = new HashMap<>(Map.of(IN, 100L, OUT, 0L, OFFSETS, 0L));
+    private final Map<PartitionName, Long> ends = new HashMap<>(Map.of(IN, 100L, OUT, 0L, OFFSETS, 0L));
     /** What the next round finds, between the ends and the transaction log. */
     private final List<Runnable> offsets = new ArrayList<>();
 
     private final List<Piece> output = new ArrayList<>();
     private final List<StateRecord> states = new ArrayList<>();
-    private At paused;
+    private PartitionName paused;
     private long inputStart;
     private long stateOffset;
     private long nowMs;
@@ -53,11 +53,11 @@ class CutTrackerTest {
     @BeforeEach
     void start() {
         tracker.onOffsets(OFFSETS, 0, null, new TreeMap<>());
-        tracker.onFetched("g", Map.of(IN, new There(1, -1, "")), Set.of());
+        tracker.onFetched("g", Map.of(IN, new GroupPosition(1, -1, "")), Set.of());
     }
 
     private SourceEnds ends() {
-        Map<At, SourceEnds.End> all = new HashMap<>();
+        Map<PartitionName, SourceEnds.End> all = new HashMap<>();
         ends.forEach((at, end) -> all.put(at, new SourceEnds.End(1, end)));
         return new SourceEnds(++nowMs, all, Map.of());
     }
@@ -78,7 +78,7 @@ class CutTrackerTest {
         return tracker.takeCut(true);
     }
 
-    private void scan(At at, List<Piece> pieces, long startOffset) {
+    private void scan(PartitionName at, List<Piece> pieces, long startOffset) {
         LogScan scan = at.equals(paused)
                 ? LogScan.unavailable(Cuts.NONE)
                 : new LogScan(ends.get(at), pieces, false, false, startOffset, startOffset, Cuts.NONE);
@@ -90,11 +90,11 @@ class CutTrackerTest {
         return round(true);
     }
 
-    private long next(At at) {
+    private long next(PartitionName at) {
         return ends.merge(at, 1L, Long::sum) - 1;
     }
 
-    private void commitOffset(String group, There value, boolean transactional) {
+    private void commitOffset(String group, GroupPosition value, boolean transactional) {
         long offset = next(OFFSETS);
         Piece piece = transactional ? Piece.ofRecords(1, offset, offset + 1) : null;
         offsets.add(() -> tracker.onOffsets(
@@ -106,12 +106,12 @@ class CutTrackerTest {
         offsets.add(() -> tracker.onOffsets(OFFSETS, marker.markerOffset() + 1, marker, new TreeMap<>()));
     }
 
-    private void state(String id, Step step, At... partitions) {
+    private void state(String id, Step step, PartitionName... partitions) {
         states.add(new StateRecord(id, step, 1, epoch, true, Set.of(partitions)));
     }
 
     /** Writes the output and the PrepareCommit. */
-    private void prepare(String id, At... partitions) {
+    private void prepare(String id, PartitionName... partitions) {
         epoch++;
         long offset = next(OUT);
         output.add(Piece.ofRecords(1, offset, offset + 1));
@@ -123,15 +123,15 @@ class CutTrackerTest {
         state(id, Step.COMPLETE_COMMIT);
     }
 
-    private void transaction(String id, There offset) {
+    private void transaction(String id, GroupPosition offset) {
         commitOffset("g", offset, true);
         prepare(id, OUT, OFFSETS);
         offsetsMarker(true);
         complete(id);
     }
 
-    private static There offset(long offset) {
-        return new There(offset, -1, "");
+    private static GroupPosition offset(long offset) {
+        return new GroupPosition(offset, -1, "");
     }
 
     private static List<GroupOffsets> at(long offset, boolean transactional) {
@@ -255,7 +255,7 @@ class CutTrackerTest {
     void theSizeCountsLongMetadata() {
         settle();
         paused = OUT;
-        assertSizeCoversTheMemory(i -> transaction("id", new There(2, -1, i + "x".repeat(30_000))));
+        assertSizeCoversTheMemory(i -> transaction("id", new GroupPosition(2, -1, i + "x".repeat(30_000))));
     }
 
     @Test

@@ -2,12 +2,12 @@ package io.kagami.mirror.coordinator.cut.core;
 
 import io.kagami.mirror.coordinator.cut.core.Source.Entry;
 import io.kagami.mirror.core.Cuts;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.LogScan;
 import io.kagami.mirror.core.cut.PieceScan;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
-import io.kagami.mirror.ports.LocalGroups.At;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -29,7 +29,7 @@ final class Follower {
     private final Source source;
     private final Random random;
     private final int requestSteps;
-    private final Map<At, Long> piecesFrom = new HashMap<>();
+    private final Map<PartitionName, Long> piecesFrom = new HashMap<>();
     private final int[] statePositions;
     private final List<Notice> problems = new ArrayList<>();
 
@@ -39,7 +39,7 @@ final class Follower {
         this.random = random;
         this.requestSteps = requestSteps;
         this.tracker = new CutTracker(List.copyOf(source.logs.keySet()), at -> false, group -> true);
-        for (At at : source.logs.keySet()) {
+        for (PartitionName at : source.logs.keySet()) {
             piecesFrom.put(at, source.lastStable(at));
             source.run(random.nextInt(2));
             if (isOffsetsLog(at)) {
@@ -54,7 +54,7 @@ final class Follower {
         }
     }
 
-    static boolean isOffsetsLog(At at) {
+    static boolean isOffsetsLog(PartitionName at) {
         return at.topic().equals(InternalRecords.OFFSETS_TOPIC);
     }
 
@@ -68,9 +68,9 @@ final class Follower {
 
     private void fetch(int stage, boolean first) {
         String topic = Source.data(stage, 0).topic();
-        Set<At> pending =
+        Set<PartitionName> pending =
                 source.pending.stream().filter(at -> at.topic().equals(topic)).collect(Collectors.toSet());
-        Map<At, There> committed = new HashMap<>(source.committed);
+        Map<PartitionName, GroupPosition> committed = new HashMap<>(source.committed);
         committed.keySet().removeIf(at -> !at.topic().equals(topic) || pending.contains(at));
         if (first) {
             tracker.onFetched(Source.group(stage), committed, pending);
@@ -85,7 +85,7 @@ final class Follower {
      * @param copy moves {@code copied} along
      * @param failurePercent how often a read of the source ends early
      */
-    Optional<Notice> round(long nowMs, Runnable copy, Map<At, Integer> copied, int failurePercent) {
+    Optional<Notice> round(long nowMs, Runnable copy, Map<PartitionName, Integer> copied, int failurePercent) {
         if (random.nextInt(100) >= failurePercent) {
             tracker.onEnds(readEnds(nowMs)).ifPresent(problems::add);
         }
@@ -128,14 +128,14 @@ final class Follower {
 
     /** Broker N leads partition N of every topic. */
     private SourceEnds readEnds(long nowMs) {
-        Map<At, SourceEnds.End> ends = new HashMap<>();
+        Map<PartitionName, SourceEnds.End> ends = new HashMap<>();
         int[] before = stateEnds();
         int[] justBefore = new int[BROKERS];
         int[] justAfter = new int[BROKERS];
         for (int broker = 0; broker < BROKERS; broker++) {
             request();
             justBefore[broker] = stateEnds()[broker];
-            for (At at : source.logs.keySet()) {
+            for (PartitionName at : source.logs.keySet()) {
                 source.run(random.nextInt(100) < requestSteps ? 1 : 0);
                 if (at.partition() == broker) {
                     ends.put(at, new SourceEnds.End(broker, source.logs.get(at).size()));
@@ -151,7 +151,7 @@ final class Follower {
         return new SourceEnds(nowMs, ends, brackets);
     }
 
-    private void readOffsets(At at, int toOffset) {
+    private void readOffsets(PartitionName at, int toOffset) {
         for (Entry entry : source.logs.get(at).subList((int) tracker.scannedOffset(at), toOffset)) {
             long offset = entry.header.offset();
             SortedMap<Long, OffsetRecord> records =
@@ -167,7 +167,7 @@ final class Follower {
         }
     }
 
-    private void scan(At at, int toOffset) {
+    private void scan(PartitionName at, int toOffset) {
         long scanned = tracker.scannedOffset(at);
         int from = (int) (scanned < 0 ? Math.min(piecesFrom.get(at), toOffset) : scanned);
         PieceScan scan = new PieceScan(from, piecesFrom.get(at), Integer.MAX_VALUE);

@@ -2,9 +2,9 @@ package io.kagami.mirror.coordinator.cut.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
-import io.kagami.mirror.ports.LocalGroups.At;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -14,7 +14,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class MarkerChainTest {
-    private final TrackedLog log = new TrackedLog(new At("t", 0), 0);
+    private final TrackedLog log = new TrackedLog(new PartitionName("t", 0), 0);
     private final MarkerChain chain = new MarkerChain(log);
     private final List<Barrier> anchors = new ArrayList<>();
     private final List<TrackedPiece> unmatched = new ArrayList<>();

@@ -1,13 +1,13 @@
 package io.kagami.mirror.coordinator.cut.core;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.Header;
 import io.kagami.mirror.core.cut.Header.Kind;
-import io.kagami.mirror.core.group.GroupRules.There;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
-import io.kagami.mirror.ports.LocalGroups.At;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -48,18 +48,18 @@ final class Source {
         }
     }
 
-    final Map<At, List<Entry>> logs = new LinkedHashMap<>();
+    final Map<PartitionName, List<Entry>> logs = new LinkedHashMap<>();
     final List<List<StateRecord>> states = List.of(new ArrayList<>(), new ArrayList<>());
     /** By input partition, what the group coordinator has applied. */
-    final Map<At, There> committed = new HashMap<>();
+    final Map<PartitionName, GroupPosition> committed = new HashMap<>();
     /** The input partitions with an offset that it has neither applied nor dropped. */
-    final Set<At> pending = new HashSet<>();
+    final Set<PartitionName> pending = new HashSet<>();
 
     private final Random random;
-    private final Map<At, Map<Long, List<Entry>>> open = new HashMap<>();
+    private final Map<PartitionName, Map<Long, List<Entry>>> open = new HashMap<>();
     private final List<Producer> producers = new ArrayList<>();
     /** The input partitions that no other producer can take over yet. */
-    private final Set<At> owned = new HashSet<>();
+    private final Set<PartitionName> owned = new HashSet<>();
 
     private long nextId;
     private boolean feeding = true;
@@ -79,23 +79,23 @@ final class Source {
         logs.keySet().forEach(at -> open.put(at, new HashMap<>()));
     }
 
-    static At data(int stage, int partition) {
-        return new At("data" + stage, partition);
+    static PartitionName data(int stage, int partition) {
+        return new PartitionName("data" + stage, partition);
     }
 
-    static At changelog(int stage, int partition) {
-        return new At("changelog" + stage, partition);
+    static PartitionName changelog(int stage, int partition) {
+        return new PartitionName("changelog" + stage, partition);
     }
 
     static String group(int stage) {
         return "group" + stage;
     }
 
-    private static At offsetsLog(int stage) {
-        return new At(InternalRecords.OFFSETS_TOPIC, stage % PARTITIONS);
+    private static PartitionName offsetsLog(int stage) {
+        return new PartitionName(InternalRecords.OFFSETS_TOPIC, stage % PARTITIONS);
     }
 
-    long lastStable(At at) {
+    long lastStable(PartitionName at) {
         return open.get(at).values().stream()
                 .mapToLong(entries -> entries.get(0).header.offset())
                 .min()
@@ -121,7 +121,7 @@ final class Source {
     }
 
     /** Removes the replaced records of a changelog from this offset on. */
-    void compact(At at, int fromOffset) {
+    void compact(PartitionName at, int fromOffset) {
         boolean replaced = false;
         for (int offset = (int) lastStable(at) - 1; offset >= fromOffset; offset--) {
             Entry entry = logs.get(at).get(offset);
@@ -130,7 +130,7 @@ final class Source {
         }
     }
 
-    private void append(At at, long producerId, int epoch, Kind kind, long value, OffsetRecord commit) {
+    private void append(PartitionName at, long producerId, int epoch, Kind kind, long value, OffsetRecord commit) {
         Entry entry = new Entry(new Header(logs.get(at).size(), 1, 1, producerId, (short) epoch, kind), value, commit);
         logs.get(at).add(entry);
         if (kind == Kind.DATA) {
@@ -154,7 +154,7 @@ final class Source {
             this.bumps = bumps;
         }
 
-        private int position(At input) {
+        private int position(PartitionName input) {
             return committed.containsKey(input) ? (int) committed.get(input).offset() : 0;
         }
 
@@ -166,7 +166,7 @@ final class Source {
         }
 
         void step() {
-            At input = data(stage, random.nextInt(PARTITIONS));
+            PartitionName input = data(stage, random.nextInt(PARTITIONS));
             if (!steps.isEmpty()) {
                 steps.remove().run();
             } else if (position(input) < lastStable(input) && owned.add(input)) {
@@ -174,13 +174,13 @@ final class Source {
             }
         }
 
-        private void state(Step step, int withEpoch, Set<At> partitions) {
+        private void state(Step step, int withEpoch, Set<PartitionName> partitions) {
             StateRecord state =
                     new StateRecord("id" + number, step, id, (short) withEpoch, bumps, Set.copyOf(partitions));
             steps.add(() -> states.get(number % states.size()).add(state));
         }
 
-        private void write(Set<At> listed, At at, long value, OffsetRecord commit) {
+        private void write(Set<PartitionName> listed, PartitionName at, long value, OffsetRecord commit) {
             long producerId = id;
             int withEpoch = epoch;
             listed.add(at);
@@ -192,12 +192,12 @@ final class Source {
             });
         }
 
-        private void begin(At input) {
+        private void begin(PartitionName input) {
             if (random.nextInt(30) == 0) {
                 state(Step.INITIALIZED, ++epoch, Set.of());
             }
             state(Step.OTHER, epoch, Set.of());
-            At changelog = changelog(stage, input.partition());
+            PartitionName changelog = changelog(stage, input.partition());
             List<Entry> stored = logs.get(changelog);
             int last = stored.size() - 1;
             while (last >= 0 && !stored.get(last).visible) {
@@ -205,14 +205,14 @@ final class Source {
             }
             long count = last < 0 ? 0 : stored.get(last).value;
             int to = (int) Math.min(lastStable(input), position(input) + 1 + random.nextInt(20));
-            Set<At> listed = new LinkedHashSet<>();
+            Set<PartitionName> listed = new LinkedHashSet<>();
             for (Entry entry : logs.get(input).subList(position(input), to)) {
                 if (entry.visible) {
                     write(listed, data(stage + 1, random.nextInt(PARTITIONS)), entry.value, null);
                     write(listed, changelog, ++count, null);
                 }
             }
-            OffsetRecord commit = new OffsetRecord(group(stage), input, new There(to, -1, ""));
+            OffsetRecord commit = new OffsetRecord(group(stage), input, new GroupPosition(to, -1, ""));
             write(listed, offsetsLog(stage), 0, commit);
             if (random.nextInt(15) == 0) {
                 state(Step.PREPARE_COMMIT, bumps ? epoch + 1 : epoch, listed);
@@ -223,18 +223,18 @@ final class Source {
             end(listed, commit, changelog, random.nextInt(8) > 0);
         }
 
-        private void end(Set<At> listed, OffsetRecord commit, At changelog, boolean commits) {
+        private void end(Set<PartitionName> listed, OffsetRecord commit, PartitionName changelog, boolean commits) {
             epoch += bumps ? 1 : 0;
             long producerId = id;
             int withEpoch = epoch;
             Kind kind = commits ? Kind.COMMIT : Kind.ABORT;
             state(commits ? Step.PREPARE_COMMIT : Step.OTHER, epoch, listed);
-            List<At> markers = new ArrayList<>(listed);
+            List<PartitionName> markers = new ArrayList<>(listed);
             listed.stream().filter(at -> random.nextInt(10) == 0).forEach(markers::add);
             Collections.shuffle(markers, random);
             int handedOver = Math.max(markers.indexOf(offsetsLog(stage)), markers.indexOf(changelog));
             for (int i = 0; i < markers.size(); i++) {
-                At at = markers.get(i);
+                PartitionName at = markers.get(i);
                 pauseSometimes();
                 steps.add(() -> append(at, producerId, withEpoch, kind, 0, null));
                 if (i == handedOver) {

@@ -1,0 +1,44 @@
+package io.kagami.mirror.core;
+
+/** A capability that must not be used during a rolling upgrade until every node has it. Features are not stored; the nodes register their versions. */
+public enum Feature {
+    /** Mirrors run on several nodes. */
+    REPLICATED_MIRRORS(3),
+    /** The metadata records lost replicas and the stamps of log directories, and elections compare logs. */
+    REPLICA_LOSS(5),
+    /** A stored failure has its status code. */
+    STATUS_CODES(5),
+    /** Stored operations, system ACLs, and the commands restore, push, forward and apply. */
+    OPERATIONS(5),
+    /** The metadata checks role changes, and keeps the marks of an unfinished refill. */
+    ROLE_RULES(6),
+    /** The consistent cut, covered offsets and the offset gap. */
+    FAILOVER_OPTIONS(6),
+    /** Share groups, streams groups and their configs. */
+    GROUP_PROTOCOLS(6),
+    /** A producer can repeat a commit that was mirrored. */
+    REPEATED_COMMITS(6),
+    /** Synced offsets expire. */
+    OFFSET_EXPIRY(6),
+    /** The ledger has findings and an index. */
+    LEDGER_INDEX(6),
+    /** A handover retains its records until they are copied back. */
+    COPY_BACK(6),
+    /** The other records, rows, config keys and peer requests of format version 8. */
+    FORMAT_8(6),
+    /** The holds, ledger kinds and peer requests that protect records which the source has lost. */
+    LAST_COPY(7),
+    /** The tail of a stopped topic on its source is stored and can be salvaged. */
+    SOURCE_TAIL(7);
+
+    private final int metadataVersion;
+
+    Feature(int metadataVersion) {
+        this.metadataVersion = metadataVersion;
+    }
+
+    /** The first one that has the feature. Metadata versions 5, 6 and 7 belong to format versions 7, 8 and 9. */
+    public int metadataVersion() {
+        return metadataVersion;
+    }
+}
