@@ -63,6 +63,12 @@ class LayeringTest {
                     ".coordinator.start",
                     ".coordinator.operation",
                     ".sync",
+                    ".sync.moves",
+                    ".sync.configs",
+                    ".sync.acls",
+                    ".sync.covered",
+                    ".sync.offsets",
+                    ".sync.timer",
                     ".sync.core",
                     ".push",
                     ".leader",
@@ -447,7 +453,7 @@ class LayeringTest {
         Set<String> partitionPorts = Set.of(ENGINE + ".ports.LocalPartitions", ENGINE + ".ports.MirrorJournal");
         noClasses()
                 .that()
-                .resideInAnyPackage(ENGINE + ".coordinator..", ENGINE + ".sync")
+                .resideInAnyPackage(ENGINE + ".coordinator..", ENGINE + ".sync..")
                 .should()
                 .dependOnClassesThat(resideInAnyPackage(
                                 ENGINE + ".leader",

@@ -9,7 +9,7 @@ import io.kagami.mirror.peer.OpenRequests;
 import io.kagami.mirror.ports.FailoverStore.Table;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.sync.ConfigSync;
+import io.kagami.mirror.sync.configs.ConfigSync;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.Errors;

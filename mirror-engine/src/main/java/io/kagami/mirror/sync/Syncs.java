@@ -16,6 +16,30 @@ import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceConnections;
 import io.kagami.mirror.status.FinalLog;
+import io.kagami.mirror.sync.acls.AccessReport;
+import io.kagami.mirror.sync.acls.AclGate;
+import io.kagami.mirror.sync.acls.AclSync;
+import io.kagami.mirror.sync.configs.AcceptancePreview;
+import io.kagami.mirror.sync.configs.ConfigSync;
+import io.kagami.mirror.sync.configs.GroupConfigSync;
+import io.kagami.mirror.sync.covered.Coverage;
+import io.kagami.mirror.sync.covered.CoveredOffsets;
+import io.kagami.mirror.sync.covered.CoveredStore;
+import io.kagami.mirror.sync.covered.CutOffsetReset;
+import io.kagami.mirror.sync.covered.GroupComparison;
+import io.kagami.mirror.sync.covered.OffsetClamp;
+import io.kagami.mirror.sync.covered.ReceiptOffsets;
+import io.kagami.mirror.sync.moves.Changelogs;
+import io.kagami.mirror.sync.moves.GroupMoves;
+import io.kagami.mirror.sync.moves.GroupsAtStop;
+import io.kagami.mirror.sync.moves.GroupsOnSource;
+import io.kagami.mirror.sync.moves.SourceReaders;
+import io.kagami.mirror.sync.offsets.CommitTail;
+import io.kagami.mirror.sync.offsets.GapOffsets;
+import io.kagami.mirror.sync.offsets.GroupProblems;
+import io.kagami.mirror.sync.offsets.GroupSync;
+import io.kagami.mirror.sync.offsets.SyncedGroups;
+import io.kagami.mirror.sync.timer.SyncTimer;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
@@ -97,7 +121,8 @@ public final class Syncs {
                 (topics, done) -> groupsAtStop.prepareReceipts(topics, () -> comparison.compare(topics, done)),
                 mirror.executor()::post);
         this.clamp = new OffsetClamp(mirror, leaders, synced, covered);
-        this.groups = new SyncTimer(mirror, MirrorMeters.GROUPS, () -> groupsEveryMs(mirror), this::groupRound);
+        this.groups =
+                new SyncTimer(mirror, MirrorMeters.GROUPS, () -> SyncTimer.groupsEveryMs(mirror), this::groupRound);
         this.onSource = new GroupsOnSource(mirror, source, synced, groupSync.sourceCommits(), moves, groups::soon);
         this.failoverChanges = new FailoverChanges(mirror, leaders, synced, configSync, groupSync, groups);
     }
@@ -222,11 +247,6 @@ public final class Syncs {
     /** The groups that had an offset for any of the topics when the source was last read. */
     public Set<String> groupsOf(Collection<String> topics) {
         return synced.groupsOf(topics);
-    }
-
-    static long groupsEveryMs(MirrorContext mirror) {
-        int own = mirror.config().syncs().groupsEveryMs();
-        return own > 0 ? own : mirror.options().refreshIntervalMs();
     }
 
     public FailoverChanges failoverChanges() {

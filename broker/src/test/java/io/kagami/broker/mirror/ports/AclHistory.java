@@ -22,7 +22,7 @@ import io.kagami.mirror.core.acl.AclPlan;
 import io.kagami.mirror.core.acl.AclScope;
 import io.kagami.mirror.core.acl.DestinationAcls;
 import io.kagami.mirror.core.acl.SourceAcls;
-import io.kagami.mirror.sync.AccessReport;
+import io.kagami.mirror.sync.acls.AccessReport;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclMessages.Listing;
 import java.util.HashSet;

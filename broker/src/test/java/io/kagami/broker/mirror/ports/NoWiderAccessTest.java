@@ -17,7 +17,7 @@ import io.kagami.broker.core.security.Authorizer;
 import io.kagami.broker.mirror.ports.AclHistory.Mirror;
 import io.kagami.broker.mirror.ports.AclHistory.Source;
 import io.kagami.mirror.core.acl.AccessComparison;
-import io.kagami.mirror.sync.AccessReport;
+import io.kagami.mirror.sync.acls.AccessReport;
 import io.kagami.protocol.acl.Acl;
 import io.kagami.protocol.acl.AclDecision;
 import io.kagami.protocol.acl.AclHosts;

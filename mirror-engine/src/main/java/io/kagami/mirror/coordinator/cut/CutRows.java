@@ -4,7 +4,7 @@ import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.group.GroupPosition;
-import io.kagami.mirror.sync.RowCodec;
+import io.kagami.mirror.sync.covered.RowCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;

@@ -20,7 +20,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceLogs;
 import io.kagami.mirror.source.SourceLogs.Offset;
-import io.kagami.mirror.sync.CommitTail;
+import io.kagami.mirror.sync.offsets.CommitTail;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.OffsetQuery;

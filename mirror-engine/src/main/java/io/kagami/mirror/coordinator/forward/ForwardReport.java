@@ -5,7 +5,7 @@ import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.ForwardStatus;
 import io.kagami.mirror.status.ForwardStatus.Writers;
-import io.kagami.mirror.sync.SourceReaders;
+import io.kagami.mirror.sync.moves.SourceReaders;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;

@@ -6,7 +6,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.status.ForwardStatus;
-import io.kagami.mirror.sync.SourceReaders;
+import io.kagami.mirror.sync.moves.SourceReaders;
 import io.kagami.protocol.Causes;
 import java.util.Collection;
 import java.util.List;

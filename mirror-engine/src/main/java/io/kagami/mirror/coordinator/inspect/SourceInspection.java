@@ -10,7 +10,7 @@ import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceGroupConfigs;
 import io.kagami.mirror.source.SourceGroups;
-import io.kagami.mirror.sync.UnsupportedGroups;
+import io.kagami.mirror.sync.offsets.UnsupportedGroups;
 import io.kagami.protocol.MirrorMessages.PatternMatch;
 import io.kagami.protocol.MirrorMessages.SourceCheck;
 import io.kagami.protocol.PatternList;

@@ -15,7 +15,7 @@ import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.TruncationPreview;
 import io.kagami.mirror.status.TruncationPreview.Identity;
 import io.kagami.mirror.status.TruncationPreview.Range;
-import io.kagami.mirror.sync.AclGate;
+import io.kagami.mirror.sync.acls.AclGate;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.status.Notice;

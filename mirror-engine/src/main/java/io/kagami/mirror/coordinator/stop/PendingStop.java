@@ -21,7 +21,7 @@ import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
-import io.kagami.mirror.sync.GroupsAtStop;
+import io.kagami.mirror.sync.moves.GroupsAtStop;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.status.Notice;

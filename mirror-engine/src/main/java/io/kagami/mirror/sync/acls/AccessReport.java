@@ -1,0 +1,71 @@
+package io.kagami.mirror.sync.acls;
+
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acl.AccessComparison;
+import io.kagami.mirror.core.acl.AccessComparison.Resource;
+import io.kagami.mirror.core.acl.SourceAcls;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/**
+ * Describes how the destination's authorizer decides otherwise than the source's.
+ *
+ * @param differences the sync has not achieved what the source does
+ * @param warnings the destination allows more, which an operator may have intended, or which the source may allow too
+ */
+public record AccessReport(List<Notice> differences, List<Notice> warnings) {
+    static final AccessReport NONE = new AccessReport(List.of(), List.of());
+
+    /** The source refuses to list its ACLs, or has some. */
+    static AccessReport withoutAuthorizer(boolean listed) {
+        String evidence = listed ? "the source has ACLs" : "the source enforces ACLs";
+        return new AccessReport(List.of(StatusCode.ACLS_NOT_ENFORCED.of(evidence)), List.of());
+    }
+
+    static AccessReport withoutAuthorizer(SourceAcls source) {
+        return source.acls().isEmpty()
+                ? new AccessReport(List.of(), List.of(StatusCode.ACLS_NOT_ENFORCED.of("the source has an authorizer")))
+                : withoutAuthorizer(true);
+    }
+
+    public static AccessReport of(SourceAcls source, List<Acl> stale, List<Acl> withheld, AccessComparison found) {
+        List<Notice> differences = new ArrayList<>();
+        if (source.unknown() > 0) {
+            differences.add(StatusCode.UNKNOWN_ACLS.of(source.unknown()));
+        }
+        add(differences, StatusCode.MISSING_DENIES, found.missingDenies(), Acl::toString);
+        add(differences, StatusCode.UNPROTECTED_RESOURCES, found.unprotected(), Resource::toString);
+        add(differences, StatusCode.DENIED_SUPER_USERS, found.deniedSuperUsers(), Acl::toString);
+        List<Acl> kept = Stream.concat(found.revokedAllows().stream(), stale.stream())
+                .distinct()
+                .toList();
+        add(differences, StatusCode.STALE_ACLS, kept, Acl::toString);
+
+        List<Notice> warnings = new ArrayList<>();
+        add(warnings, StatusCode.FENCES_NOT_SYNCED, withheld, Acl::toString);
+        add(warnings, StatusCode.EXTRA_ALLOWS, found.extraAllows(), Acl::toString);
+        add(
+                warnings,
+                StatusCode.WIDE_ALLOWS,
+                found.otherTopics().entrySet(),
+                each -> each.getKey() + " (opens " + each.getValue() + ")");
+        add(warnings, StatusCode.CIDR_ALLOWS, source.ignored(), Acl::toString);
+        add(warnings, StatusCode.OPEN_RESOURCES, found.withoutAcls(), Resource::toString);
+        add(warnings, StatusCode.SUPER_USERS, found.superUsers(), Printable::of);
+        return new AccessReport(differences, warnings);
+    }
+
+    /** Adds a notice that lists the items, unless there are none. */
+    static <T> void add(List<Notice> notices, StatusCode code, Collection<T> items, Function<T, String> name) {
+        if (!items.isEmpty()) {
+            notices.add(code.of(Texts.named(items, name)));
+        }
+    }
+}

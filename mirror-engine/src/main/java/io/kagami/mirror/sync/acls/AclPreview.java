@@ -1,0 +1,68 @@
+package io.kagami.mirror.sync.acls;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.acl.AccessComparison;
+import io.kagami.mirror.core.acl.AclPlan;
+import io.kagami.mirror.core.acl.AclScope;
+import io.kagami.mirror.core.acl.DestinationAcls;
+import io.kagami.mirror.core.acl.SourceAcls;
+import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceSecurity;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Collection;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+
+/** The part of a plan that is about ACLs: what the destination would allow after the start, beyond the source. It changes nothing. */
+public record AclPreview(MirrorContext mirror, SourceCluster source, Collection<String> topics) {
+    public void run(Consumer<List<MirrorFinding>> done) {
+        if (!mirror.config().syncs().syncsAcls()) {
+            done.accept(List.of());
+            return;
+        }
+        new SourceSecurity(source)
+                .acls(
+                        listing ->
+                                done.accept(warnings(listing.map(this::report).orElse(AccessReport.NONE))),
+                        failure -> done.accept(listingFailed(failure)));
+    }
+
+    private AccessReport report(SourceAcls listed) {
+        LocalAcls local = mirror.cluster().acls();
+        if (!local.hasAuthorizer()) {
+            return AccessReport.withoutAuthorizer(listed);
+        }
+        DestinationAcls destination = local.snapshot();
+        AclScope scope = AclSync.scope(mirror, listed.clusterId(), AclSync.mirroredWith(mirror, topics));
+        AclPlan plan = AclPlan.of(listed, destination, scope, AclPlan.Evidence.CURRENT);
+        return AccessReport.of(
+                listed,
+                plan.stale(),
+                plan.withheld(),
+                AccessComparison.of(listed, destination.after(plan.changes()), scope));
+    }
+
+    private List<MirrorFinding> listingFailed(Throwable failure) {
+        boolean denied = failure instanceof ClusterAuthorizationException;
+        if (!mirror.cluster().acls().hasAuthorizer()) {
+            return warnings(denied ? AccessReport.withoutAuthorizer(false) : AccessReport.NONE);
+        }
+        Notice notice =
+                denied ? StatusCode.ACLS_WOULD_NOT_SYNC.of() : StatusCode.ACLS_NOT_LISTED.of(Texts.reason(failure));
+        return List.of(FindingKind.MISSING_ACL.of(denied ? Severity.WARNING : Severity.UNKNOWN, notice));
+    }
+
+    private static List<MirrorFinding> warnings(AccessReport report) {
+        return Stream.concat(report.differences().stream(), report.warnings().stream())
+                .map(notice -> FindingKind.ACLS.of(Severity.WARNING, notice))
+                .toList();
+    }
+}

@@ -1,0 +1,337 @@
+package io.kagami.mirror.sync.acls;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.core.acl.AccessComparison;
+import io.kagami.mirror.core.acl.AclPlan;
+import io.kagami.mirror.core.acl.AclScope;
+import io.kagami.mirror.core.acl.DestinationAcls;
+import io.kagami.mirror.core.acl.SourceAcls;
+import io.kagami.mirror.meters.MirrorMeters;
+import io.kagami.mirror.ports.LocalAcls;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceSecurity;
+import io.kagami.mirror.sync.timer.SyncTimer;
+import io.kagami.protocol.MirrorMessages.MirrorSync;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.acl.Acl;
+import io.kagami.protocol.acl.AclOwners;
+import io.kagami.protocol.acl.AclResource;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.SyncNotes;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
+
+/**
+ * Copies the source's ACLs, and reports what clients would miss after a failover. It runs only while the mirror has a topic that is not stopped,
+ * so dismantling the source after a migration changes nothing. Used on the mirror's loop only.
+ */
+public final class AclSync implements AclGate {
+    private final MirrorContext mirror;
+    private final SourceSecurity source;
+    private final LocalAcls local;
+    private final SyncTimer timer;
+    /** The topics whose start waits for the next round. */
+    private final Set<String> starting = new HashSet<>();
+
+    private AccessReport access = AccessReport.NONE;
+    private List<SourceSecurity.Credential> sourceCredentials = List.of();
+    private boolean closed;
+    /** Of the last listing that was stored; null before the first, and if either side has no authorizer. */
+    private SourceAcls sourceAcls;
+
+    /** Whether the last listing showed that only the destination has an authorizer. */
+    private boolean sourceAllowsAll;
+
+    private List<Acl> stale = List.of();
+    private List<Acl> withheld = List.of();
+    private List<String> locked = List.of();
+
+    public AclSync(MirrorContext mirror, SourceCluster source) {
+        this.mirror = mirror;
+        this.source = new SourceSecurity(source);
+        this.local = mirror.cluster().acls();
+        this.timer =
+                new SyncTimer(mirror, MirrorMeters.ACLS, () -> mirror.options().refreshIntervalMs(), this::round);
+    }
+
+    public SyncTimer timer() {
+        return timer;
+    }
+
+    /** The last sync of a drain. Without an authorizer there is nothing to wait for. */
+    public void now(Runnable then) {
+        if (local.hasAuthorizer()) {
+            timer.now(then);
+        } else {
+            then.run();
+        }
+    }
+
+    @Override
+    public void afterRound(Collection<String> topics, Consumer<Boolean> synced) {
+        if (local.hasAuthorizer() && isEnabled()) {
+            starting.addAll(topics);
+            timer.now(() -> synced.accept(problem().isEmpty()));
+        } else {
+            synced.accept(true);
+        }
+    }
+
+    static AclScope scope(MirrorContext mirror, String sourceClusterId, Collection<String> topics) {
+        MirrorConfig.Syncs config = mirror.config().syncs();
+        return new AclScope(
+                mirror.name(),
+                sourceClusterId,
+                Set.copyOf(topics),
+                config.groups()::matches,
+                acl -> config.aclsInclude().matches(acl)
+                        && !config.aclsExclude().matches(acl));
+    }
+
+    private boolean isEnabled() {
+        return mirror.config().syncs().syncsAcls();
+    }
+
+    /** The topics that a round covers; none if the sync has ended. */
+    private List<String> covered(Set<String> started) {
+        return closed || !isEnabled() ? List.of() : mirroredWith(mirror, started);
+    }
+
+    /** The topics that the mirror copies once these have started. */
+    static List<String> mirroredWith(MirrorContext mirror, Collection<String> started) {
+        return Stream.concat(
+                        mirror.cluster().topicsOf(mirror.name()).stream()
+                                .filter(topic -> topic.role().isMirrored())
+                                .map(LocalTopic::name),
+                        started.stream())
+                .toList();
+    }
+
+    private static SyncTimer.Outcome notApplicable(StatusCode reason) {
+        return new SyncTimer.Outcome(SyncTimer.NOT_APPLICABLE, null, List.of(reason.of()));
+    }
+
+    private void round(SyncTimer.Done finished) {
+        Set<String> started = Set.copyOf(starting);
+        starting.clear();
+        SyncTimer.Done done = outcome -> {
+            locked = lockedTopics();
+            finished.with(outcome);
+        };
+        if (covered(started).isEmpty()) {
+            inactive(done);
+            return;
+        }
+        Predicate<Acl> older = local.existing();
+        source.acls(
+                listing -> apply(listing, older, covered(started), outcome -> listCredentials(outcome, done)),
+                failure -> done.with(listingFailed(failure)));
+    }
+
+    private List<String> lockedTopics() {
+        return local.hasAuthorizer() ? lockedAmong(mirror.topicNames()) : List.of();
+    }
+
+    private List<String> lockedAmong(Collection<String> topics) {
+        return topics.stream().filter(local::isLocked).distinct().sorted().toList();
+    }
+
+    /** Whoever turns the sync off takes over the ACLs, so the locks end. A failover leaves them. */
+    private void inactive(SyncTimer.Done done) {
+        if (isEnabled() || closed) {
+            done.with(notApplicable(StatusCode.NO_ACTIVE_TOPIC));
+        } else {
+            unlock(mirror.topicNames(), notApplicable(StatusCode.ACL_SYNC_OFF), done);
+        }
+    }
+
+    private void unlock(Collection<String> topics, SyncTimer.Outcome outcome, SyncTimer.Done done) {
+        List<Acl> locks = local.hasAuthorizer()
+                ? lockedAmong(topics).stream().map(AclOwners::lockOf).toList()
+                : List.of();
+        store(AclPlan.unlock(locks), () -> done.with(outcome), done);
+    }
+
+    private SyncTimer.Outcome listingFailed(Throwable failure) {
+        boolean denied = failure instanceof ClusterAuthorizationException;
+        if (local.hasAuthorizer()) {
+            return SyncTimer.Outcome.of(
+                    "the source's ACLs cannot be listed, so the destination keeps its current ones: "
+                            + (denied
+                                    ? "allow the mirror's principal DESCRIBE on the cluster, or set acls.exclude=*"
+                                    : Texts.reason(failure)),
+                    List.of());
+        }
+        if (denied) {
+            access = AccessReport.withoutAuthorizer(false);
+        }
+        return notApplicable(StatusCode.NO_AUTHORIZER);
+    }
+
+    private void apply(Optional<SourceAcls> listing, Predicate<Acl> older, List<String> topics, SyncTimer.Done done) {
+        if (topics.isEmpty()) {
+            inactive(done);
+        } else if (listing.isEmpty()) {
+            sourceAcls = null;
+            sourceAllowsAll = local.hasAuthorizer();
+            access = AccessReport.NONE;
+            unlock(topics, notApplicable(StatusCode.NO_SOURCE_AUTHORIZER), done);
+        } else if (!local.hasAuthorizer()) {
+            access = AccessReport.withoutAuthorizer(listing.get());
+            done.with(notApplicable(StatusCode.NO_AUTHORIZER));
+        } else {
+            follow(listing.get(), older, scope(mirror, listing.get().clusterId(), topics), done);
+        }
+    }
+
+    /** The topics are looked up after the listing, so one that was deleted before its ACLs is found missing. */
+    private void follow(SourceAcls listed, Predicate<Acl> older, AclScope scope, SyncTimer.Done done) {
+        DestinationAcls destination = local.snapshot();
+        Function<Set<String>, AclPlan> planner =
+                vanished -> AclPlan.of(listed, destination, scope, new AclPlan.Evidence(older, vanished));
+        AclPlan plan = planner.apply(Set.of());
+        List<LocalTopic> opened = plan.opened().stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .toList();
+        if (plan.changes().isEmpty()) {
+            finish(plan, listed, destination, scope, done);
+        } else if (opened.isEmpty()) {
+            store(plan, listed, scope, done);
+        } else {
+            source.vanished(
+                    opened,
+                    vanished -> store(planner.apply(vanished), listed, scope, done),
+                    failure -> done.with(listingFailed(failure)));
+        }
+    }
+
+    private void store(AclPlan plan, SourceAcls listed, AclScope scope, SyncTimer.Done done) {
+        store(plan.changes(), () -> finish(plan, listed, local.snapshot(), scope, done), done);
+    }
+
+    /** @param destination has the plan's changes */
+    private void finish(
+            AclPlan plan, SourceAcls listed, DestinationAcls destination, AclScope scope, SyncTimer.Done done) {
+        sourceAcls = listed;
+        sourceAllowsAll = false;
+        stale = plan.stale();
+        withheld = plan.withheld();
+        access = compare(destination, scope);
+        int synced = destination.ownedBy(mirror.name()).size();
+        done.with(SyncTimer.Outcome.of(null, List.of(StatusCode.ACLS_SYNCED.of(synced))));
+    }
+
+    private void store(List<AclPlan.Change> changes, Runnable stored, SyncTimer.Done failed) {
+        if (changes.isEmpty()) {
+            stored.run();
+            return;
+        }
+        mirror.onLoop(
+                local.alter(mirror.name(), changes.get(0)),
+                nothing -> store(changes.subList(1, changes.size()), stored, failed),
+                failure -> failed.with(
+                        SyncTimer.Outcome.of("the ACLs cannot be stored: " + Texts.reason(failure), List.of())));
+    }
+
+    private AccessReport compare(DestinationAcls destination, AclScope scope) {
+        return AccessReport.of(sourceAcls, stale, withheld, AccessComparison.of(sourceAcls, destination, scope));
+    }
+
+    private void listCredentials(SyncTimer.Outcome outcome, SyncTimer.Done done) {
+        source.credentials(
+                listed -> {
+                    sourceCredentials = listed;
+                    done.with(outcome);
+                },
+                failure -> {
+                    List<Notice> notes = new ArrayList<>(outcome.notes());
+                    notes.add(StatusCode.CREDENTIALS_UNKNOWN.of(Texts.reason(failure)));
+                    done.with(new SyncTimer.Outcome(outcome.state(), outcome.error(), notes));
+                });
+    }
+
+    /** Why the last round failed. */
+    public Optional<String> problem() {
+        return Optional.ofNullable(timer.last().error());
+    }
+
+    public List<Notice> differences() {
+        return Stream.of(lockDifferences(), lastReport().differences(), credentialDifferences())
+                .flatMap(List::stream)
+                .toList();
+    }
+
+    private AccessReport lastReport() {
+        return isEnabled() ? access : AccessReport.NONE;
+    }
+
+    private List<Notice> lockDifferences() {
+        return locked.isEmpty() ? List.of() : List.of(StatusCode.TOPICS_LOCKED.of(Texts.named(locked, name -> name)));
+    }
+
+    /** Compares the current ACLs for these topics with the last listing. Topics that have failed over no longer follow the source. */
+    public AccessReport verify(Collection<String> selected) {
+        List<Notice> differences = new ArrayList<>(lockDifferences());
+        AccessReport report = lastReport();
+        Set<String> topics = new HashSet<>(covered(Set.of()));
+        topics.retainAll(new HashSet<>(selected));
+        if ((sourceAcls != null || sourceAllowsAll) && !topics.isEmpty()) {
+            DestinationAcls destination = local.snapshot();
+            AclScope scope = scope(mirror, sourceAllowsAll ? "" : sourceAcls.clusterId(), topics);
+            report = sourceAllowsAll ? report : compare(destination, scope);
+            Set<Acl> synced = destination.ownedBy(mirror.name());
+            List<Acl> denies = destination.owners().keySet().stream()
+                    .filter(acl -> acl.denies() && !synced.contains(acl))
+                    .filter(acl -> sourceAllowsAll || !sourceAcls.acls().contains(acl))
+                    .filter(acl -> !destination.owners().get(acl).contains(AclOwners.LOCK))
+                    .filter(acl -> acl.type() != AclResource.CLUSTER && scope.touches(acl))
+                    .sorted()
+                    .toList();
+            AccessReport.add(differences, StatusCode.EXTRA_DENIES, denies, Acl::toString);
+        }
+        differences.addAll(report.differences());
+        return new AccessReport(differences, report.warnings());
+    }
+
+    /** Credentials are compared at each call, so a user that was just created is no longer named. */
+    public List<Notice> credentialDifferences() {
+        if (!isEnabled()) {
+            return List.of();
+        }
+
+        List<String> missing = sourceCredentials.stream()
+                .filter(each -> !local.hasCredential(each.user(), each.mechanism()))
+                .map(each -> "User:" + Printable.of(each.user()) + " (" + each.mechanism() + ")")
+                .sorted()
+                .toList();
+        return missing.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.MISSING_CREDENTIALS.of(Texts.named(missing, name -> name)));
+    }
+
+    public MirrorSync report() {
+        if (problem().isPresent()) {
+            locked = lockedTopics();
+        }
+        return timer.report(
+                new SyncNotes(timer.last().notes(), differences(), lastReport().warnings()));
+    }
+
+    public void close() {
+        closed = true;
+        timer.close();
+    }
+}

@@ -1,0 +1,2 @@
+/** Syncs ACLs, and reports the access that differs from the source. */
+package io.kagami.mirror.sync.acls;

@@ -1,0 +1,292 @@
+package io.kagami.mirror.sync.configs;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalGroupConfigs;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceGroupConfigs;
+import io.kagami.mirror.sync.offsets.SyncedGroups;
+import io.kagami.mirror.sync.offsets.UnsupportedGroups;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Syncs the configs of the groups whose offsets are synced. A group runs without them, so a failure is reported but fails no check or drain. Used on the
+ * mirror's loop only.
+ */
+public final class GroupConfigSync {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupConfigSync.class);
+    private static final int WRITES_IN_FLIGHT = 50;
+
+    /** Denied groups are retried, and gone ones looked for, once in so many intervals. The source logs each denial. */
+    private static final int INTERVALS_PER_SWEEP = 10;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final SyncedGroups synced;
+    private final Flow flow;
+    private final List<Runnable> waiting = new ArrayList<>();
+
+    /** The groups that were requested in the current interval. */
+    private final Set<String> requested = new HashSet<>();
+
+    private final Set<String> denied = new TreeSet<>();
+    private final Map<String, String> failures = new TreeMap<>();
+    private final Map<String, String> sourceDefaults = new TreeMap<>();
+    private long nextIntervalMs = Long.MIN_VALUE;
+    private long nextSweepMs = Long.MIN_VALUE;
+    private boolean running;
+
+    public GroupConfigSync(MirrorContext mirror, SourceCluster source, SyncedGroups synced) {
+        this.mirror = mirror;
+        this.source = source;
+        this.synced = synced;
+        this.flow = new Flow(mirror.executor());
+    }
+
+    /** Syncs new groups, and the others once per refresh interval. */
+    public void onOffsetsSynced() {
+        if (!running && source.hasGroupConfigs() && source.isReachable()) {
+            round();
+        }
+    }
+
+    /** Runs {@code then} after all groups have been synced again. */
+    public void now(Runnable then) {
+        if (!source.hasGroupConfigs()) {
+            then.run();
+            return;
+        }
+        waiting.add(then);
+        if (!running) {
+            round();
+        }
+    }
+
+    private void round() {
+        running = true;
+        List<Runnable> callers = List.copyOf(waiting);
+        waiting.clear();
+        long nowMs = mirror.executor().elapsedMs();
+        long intervalMs = mirror.options().refreshIntervalMs();
+        boolean sweep = nowMs >= nextSweepMs && callers.isEmpty();
+        if (sweep) {
+            nextSweepMs = nowMs + intervalMs * INTERVALS_PER_SWEEP;
+        }
+        if (sweep || nowMs >= nextIntervalMs || !callers.isEmpty()) {
+            nextIntervalMs = nowMs + intervalMs;
+            requested.retainAll(sweep || !callers.isEmpty() ? Set.of() : denied);
+        }
+        Runnable end = () -> {
+            running = false;
+            if (!waiting.isEmpty()) {
+                round();
+            }
+            callers.forEach(Runnable::run);
+        };
+        mirror.onLoop(
+                sync().thenCompose(stored -> sweep ? deleteGone() : CompletableFuture.completedFuture(null)),
+                done -> end.run(),
+                failure -> {
+                    LOG.atWarn()
+                            .addKeyValue("mirror", mirror.name())
+                            .addKeyValue("reason", Texts.reason(failure))
+                            .log("The sync of group configs did not finish and will be retried");
+                    end.run();
+                });
+    }
+
+    private CompletableFuture<?> sync() {
+        Set<String> groups = groupsOf(topics(topic -> topic.role().isFetched()), this::isSelected);
+        denied.retainAll(groups);
+        failures.keySet().retainAll(groups);
+        groups.removeIf(group -> requested.contains(group) && !failures.containsKey(group));
+        requested.addAll(groups);
+        return SourceGroupConfigs.read(
+                        source, flow, List.copyOf(groups), local().defaults().keySet())
+                .thenCompose(found -> {
+                    denied.removeAll(groups);
+                    denied.addAll(found.denied());
+                    failures.keySet().removeAll(groups);
+                    failures.putAll(found.failures());
+                    sourceDefaults.putAll(found.defaults());
+                    Map<String, Map<String, String>> wanted = found.overrides();
+                    List<String> changed = wanted.keySet().stream()
+                            .filter(group -> !local().get(group).synced().equals(wanted.get(group)))
+                            .toList();
+                    return flow.each(changed, WRITES_IN_FLIGHT, group -> store(group, wanted.get(group)))
+                            .thenCompose(stored -> markDeadLetters(wanted.keySet(), found.deadLettering()));
+                });
+    }
+
+    /** The marks are stored, so that a failover names these groups without the source. */
+    private CompletableFuture<Void> markDeadLetters(Set<String> read, Set<String> withQueue) {
+        if (read.isEmpty() || !mirror.cluster().supports(Feature.GROUP_PROTOCOLS)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Map<SyncedOffsets.Key, Long> marks = new HashMap<>();
+        Set<SyncedOffsets.Key> obsolete = new HashSet<>();
+        synced.forEachPresent(topics(topic -> topic.role().isFetched()), key -> {
+            if (withQueue.contains(key.group())) {
+                marks.put(key.deadLetters(), 0L);
+            } else if (hasDeadLetters(key) && read.contains(key.group())) {
+                obsolete.add(key.deadLetters());
+            }
+        });
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        synced.put(
+                marks,
+                done::completeExceptionally,
+                () -> synced.remove(obsolete, done::completeExceptionally, () -> done.complete(null)));
+        return done;
+    }
+
+    private boolean hasDeadLetters(SyncedOffsets.Key offset) {
+        return mirror.synced().last(mirror.name(), offset.deadLetters()).isPresent();
+    }
+
+    private CompletableFuture<Void> store(String group, Map<String, String> values) {
+        CompletableFuture<Void> done = new CompletableFuture<>();
+        String owner = local().get(group).mirror();
+        // Two sources with the same group would otherwise overwrite each other in every round.
+        if (owner != null && !owner.equals(mirror.name()) && isMirroring(owner)) {
+            failures.put(group, "mirror " + owner + " has synced other values");
+            done.complete(null);
+        } else {
+            mirror.onLoop(local().store(mirror.name(), group, values), stored -> done.complete(null), failure -> {
+                failures.put(group, Texts.reason(failure));
+                done.complete(null);
+            });
+        }
+        return done;
+    }
+
+    private boolean isMirroring(String other) {
+        return mirror.cluster().topicsOf(other).stream()
+                .anyMatch(topic -> topic.role().isFetched());
+    }
+
+    /** A group that is gone from the source may have moved, so it keeps its configs while it has offsets or members on the destination. */
+    private CompletableFuture<?> deleteGone() {
+        Set<String> gone = new TreeSet<>(local().groupsSyncedBy(mirror.name()));
+        gone.removeAll(groupsOf(mirror.topicNames(), gone::contains));
+        if (gone.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return flow.on(mirror.groups().standings(mirror.cluster().topicNames())).thenCompose(inUse -> {
+            gone.removeAll(inUse.keySet());
+            return flow.each(gone, WRITES_IN_FLIGHT, group -> store(group, Map.of()));
+        });
+    }
+
+    /** The source's values that are not in effect for the groups of these topics. They are stored, so this does not need the source. */
+    public List<Notice> differences(Collection<String> topics) {
+        List<String> differences = new ArrayList<>();
+        for (String group : groupsOf(topics, each -> local().get(each).mirror() != null && isSelected(each))) {
+            LocalGroupConfigs.Stored stored = local().get(group);
+            stored.synced().forEach((key, value) -> {
+                if (!value.equals(stored.overrides().get(key))) {
+                    differences.add(describe(group, key, stored.overrides().get(key), value));
+                }
+            });
+        }
+        return notice(StatusCode.GROUP_CONFIGS_DIFFER, differences);
+    }
+
+    /** The groups of these topics whose last sync failed, other than by a denial. */
+    public List<Notice> failures(Collection<String> topics) {
+        Set<String> groups = failures.isEmpty() ? Set.of() : groupsOf(topics, failures::containsKey);
+        return groups.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.GROUP_CONFIGS_NOT_SYNCED.of(
+                        Texts.named(groups, Printable::of),
+                        failures.get(groups.iterator().next())));
+    }
+
+    public List<Notice> deadLetterQueues(Collection<String> topics) {
+        Set<String> groups = new HashSet<>();
+        synced.forEachPresent(topics, key -> {
+            if (hasDeadLetters(key) && isSelected(key.group())) {
+                groups.add(key.group());
+            }
+        });
+        return UnsupportedGroups.deadLetterQueues(groups);
+    }
+
+    /** One notice for all groups whose configs the mirror's principal may not read. */
+    public List<Notice> denials() {
+        return denied.isEmpty()
+                ? List.of()
+                : List.of(StatusCode.GROUP_CONFIGS_DENIED.of(Texts.named(denied, Printable::of)));
+    }
+
+    /** Where the destination's operator has chosen another value than the source's broker default. */
+    public List<Notice> localChoices(Collection<String> topics) {
+        List<String> overridden = new ArrayList<>();
+        for (String group : groupsOf(
+                topics, each -> requested.contains(each) && !denied.contains(each) && !failures.containsKey(each))) {
+            LocalGroupConfigs.Stored stored = local().get(group);
+            stored.overrides().forEach((key, value) -> {
+                if (!stored.synced().containsKey(key) && !value.equals(sourceDefaults.getOrDefault(key, value))) {
+                    overridden.add(describe(group, key, value, sourceDefaults.get(key)));
+                }
+            });
+        }
+        List<Notice> notices = new ArrayList<>(notice(StatusCode.GROUP_CONFIGS_DIFFER, overridden));
+        local().defaults().forEach((key, value) -> {
+            if (!value.equals(sourceDefaults.getOrDefault(key, value))) {
+                notices.add(StatusCode.CONFIG_DIFFERS.of("group." + key, sourceDefaults.get(key), value));
+            }
+        });
+        return notices;
+    }
+
+    private static String describe(String group, String key, String destination, String source) {
+        return Printable.of(group) + " (" + key + "=" + destination + ", source " + source + ")";
+    }
+
+    private static List<Notice> notice(StatusCode code, List<String> groups) {
+        return groups.isEmpty() ? List.of() : List.of(code.of(Texts.named(groups, text -> text)));
+    }
+
+    /** The group with the empty ID can have offsets, but no configs. */
+    private boolean isSelected(String group) {
+        return !group.isEmpty() && mirror.config().syncs().groups().matches(group);
+    }
+
+    private List<String> topics(Predicate<LocalTopic> filter) {
+        return mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(filter)
+                .map(LocalTopic::name)
+                .toList();
+    }
+
+    /** The groups that had an offset for one of the topics when the source was last read. */
+    private Set<String> groupsOf(Collection<String> topics, Predicate<String> filter) {
+        Set<String> groups = synced.groupsOf(topics);
+        groups.removeIf(filter.negate());
+        return new TreeSet<>(groups);
+    }
+
+    private LocalGroupConfigs local() {
+        return mirror.cluster().groupConfigs();
+    }
+}

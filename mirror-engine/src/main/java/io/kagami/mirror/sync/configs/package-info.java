@@ -1,0 +1,2 @@
+/** Syncs the configs of topics and groups. */
+package io.kagami.mirror.sync.configs;

@@ -1,0 +1,257 @@
+package io.kagami.mirror.sync.covered;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.Lifecycle;
+import io.kagami.mirror.core.Phase;
+import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.source.EndOffsets;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.core.Progress;
+import io.kagami.mirror.sync.core.Shortfall;
+import io.kagami.mirror.sync.core.SyncRounds;
+import io.kagami.mirror.sync.offsets.GroupSync;
+import io.kagami.mirror.sync.offsets.SyncedGroups;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.LongSupplier;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
+
+/**
+ * Reads the source's end offsets after each sync of group offsets, and watches the partitions pass them. No sync waits for it, and it does nothing until all
+ * nodes have format 8. Used on the mirror's loop only.
+ */
+public final class Coverage implements GroupSync.Listener {
+    private static final long POLL_MS = 2_000;
+    /** A round visits every partition, so a large mirror combines the frequent syncs that commits trigger. */
+    private static final long PAUSE_MS_PER_PARTITION = 10;
+
+    private static final long PAUSE_MIN_MS = 1_000;
+    private static final long PAUSE_MAX_MS = 10_000;
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final PartitionLeaders leaders;
+    private final SyncedGroups synced;
+    private final CoveredStore store;
+    private final LongSupplier clock;
+
+    /** The offsets of the running sync. */
+    private final Map<SyncedOffsets.Key, GroupPosition> reading = new HashMap<>();
+    /** What the syncs since the last round have found; null if none has ended. */
+    private Batch waiting;
+
+    private boolean busy;
+    private long observedAtMs;
+
+    private static final class Batch {
+        private final Map<SyncedOffsets.Key, GroupPosition> offsets = new HashMap<>();
+        private final Map<Uuid, Long> syncedAtMs = new HashMap<>();
+        private boolean anyComplete;
+        private boolean anyPartial;
+    }
+
+    /** @param clock the mirror's, which continues from one coordinator to the next */
+    public Coverage(
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            SyncedGroups synced,
+            CoveredStore store,
+            LongSupplier clock) {
+        this.mirror = mirror;
+        this.source = source;
+        this.leaders = leaders;
+        this.synced = synced;
+        this.store = store;
+        this.clock = clock;
+        this.observedAtMs = mirror.executor().elapsedMs();
+    }
+
+    @Override
+    public void onRead(SyncedOffsets.Key key, GroupPosition value) {
+        if (busy || isNew(key, value)) {
+            reading.put(key, value);
+        }
+    }
+
+    private boolean isNew(SyncedOffsets.Key key, GroupPosition value) {
+        return store.history(key).filter(history -> history.endsWith(value)).isEmpty();
+    }
+
+    /**
+     * @param syncedAtMs by topic, on the monotonic clock
+     * @param complete whether the sync was one of all groups
+     */
+    @Override
+    public void onSynced(Map<String, Long> syncedAtMs, boolean complete) {
+        if (mirror.cluster().supports(Feature.FAILOVER_OPTIONS)) {
+            waiting = waiting == null ? new Batch() : waiting;
+            waiting.offsets.putAll(reading);
+            waiting.anyComplete |= complete;
+            waiting.anyPartial |= !complete;
+            // Only rounds keep these times, and there are none until a group has an offset.
+            if (busy || !waiting.offsets.isEmpty() || !store.rounds().isEmpty()) {
+                long originMs = clock.getAsLong() - mirror.executor().elapsedMs();
+                syncedAtMs.forEach((name, atMs) -> mirror.cluster()
+                        .topic(name)
+                        .ifPresent(topic -> waiting.syncedAtMs.put(topic.topicId(), originMs + atMs)));
+            }
+        }
+        reading.clear();
+        next();
+    }
+
+    private void next() {
+        if (busy || waiting == null) {
+            return;
+        }
+        Batch batch = waiting;
+        waiting = null;
+        batch.offsets
+                .entrySet()
+                .removeIf(each -> synced.get(each.getKey()) == null || !isNew(each.getKey(), each.getValue()));
+        if (batch.anyComplete) {
+            dropObsolete();
+        }
+        if (batch.offsets.isEmpty() && !store.rounds().isEmpty()) {
+            store.rounds().confirm(batch.syncedAtMs);
+        }
+        if (!batch.offsets.isEmpty() || (batch.anyComplete && !store.rounds().isEmpty() && source.isReachable())) {
+            busy = true;
+            readEnds(batch);
+        } else if (batch.anyComplete && store.rounds().isEmpty()) {
+            store.flush();
+        }
+    }
+
+    private void dropObsolete() {
+        Map<Uuid, LocalTopic> topics = new HashMap<>();
+        mirror.cluster().topicsOf(mirror.name()).forEach(topic -> topics.put(topic.topicId(), topic));
+        store.topicIds()
+                .forEach(id -> store.retainOffsets(id, key -> topics.containsKey(id) && synced.get(key) != null));
+        store.retainPaddings(topics.keySet());
+        store.retainChoices((id, choice) -> topics.containsKey(id)
+                && (CoveredOffsets.isUnplanned(topics.get(id))
+                        || topics.get(id).desiredIndex() == choice.desiredIndex()));
+    }
+
+    private void readEnds(Batch batch) {
+        List<LocalTopic> topics = topics();
+        long readAtMs = clock.getAsLong();
+        Stages.<Map<SourceKey, EndOffsets.End>>of(ends -> EndOffsets.read(source, SourceKey.of(topics), ends::complete))
+                .thenAccept(read -> statuses().thenAccept(statuses -> {
+                    Map<Uuid, List<Long>> ends = new HashMap<>();
+                    topics.forEach(topic -> ends.put(
+                            topic.topicId(),
+                            SourceKey.of(List.of(topic)).stream()
+                                    .map(key -> read.get(key).offset())
+                                    .toList()));
+                    onEnds(batch, readAtMs, ends, progress(statuses));
+                }));
+    }
+
+    private void onEnds(Batch batch, long readAtMs, Map<Uuid, List<Long>> ends, Map<Uuid, List<Progress>> progress) {
+        if (!batch.offsets.isEmpty()) {
+            store.addRound(batch.offsets, readAtMs, batch.syncedAtMs);
+        }
+        store.rounds().onEnds(ends, progress);
+        long pauseMs = PAUSE_MS_PER_PARTITION
+                * ends.values().stream().mapToLong(List::size).sum();
+        Runnable resume = () -> {
+            busy = false;
+            next();
+        };
+        observe(progress)
+                .thenRun(
+                        !batch.anyPartial || pauseMs < PAUSE_MIN_MS
+                                ? resume
+                                : () -> mirror.executor().after(Math.min(pauseMs, PAUSE_MAX_MS), resume));
+    }
+
+    private CompletableFuture<Void> observe(Map<Uuid, List<Progress>> progress) {
+        observedAtMs = mirror.executor().elapsedMs();
+        if (!store.rounds().isEmpty()) {
+            store.rounds().observe(progress);
+        }
+        return store.flush();
+    }
+
+    /** Must be called once, after the store is loaded. */
+    public void poll() {
+        SyncRounds rounds = store.rounds();
+        long everyMs = Math.max(POLL_MS, 2 * leaders.allowanceMs());
+        long dueInMs = observedAtMs + everyMs - mirror.executor().elapsedMs();
+        if (dueInMs > 0 || rounds.isEmpty() || rounds.newest().covered()) {
+            mirror.executor().after(dueInMs > 0 ? Math.min(dueInMs, everyMs) : everyMs, this::poll);
+        } else {
+            statuses().thenCompose(statuses -> observe(progress(statuses))).thenRun(this::poll);
+        }
+    }
+
+    /** The topics to which the groups may have written, unless a drain has copied all of that. */
+    List<LocalTopic> topics() {
+        return mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.role().isMirrored()
+                        || (CoveredOffsets.isUnplanned(topic)
+                                && (topic.role().isStopping()
+                                        || store.choice(topic.topicId()).isPresent())))
+                .toList();
+    }
+
+    CompletableFuture<StatusSnapshot> statuses() {
+        return leaders.statuses(mirror.cluster().topicsOf(mirror.name()).stream()
+                .filter(topic -> topic.role().isMirrored())
+                .map(LocalTopic::name)
+                .toList());
+    }
+
+    /** A stop aborts the open transactions, so the status of a stopped topic says nothing about what was mirrored. */
+    Map<Uuid, List<Progress>> progress(StatusSnapshot statuses) {
+        Map<Uuid, List<Progress>> progress = new HashMap<>();
+        for (LocalTopic topic : topics()) {
+            List<Progress> partitions = new ArrayList<>(Collections.nCopies(topic.partitions(), Progress.UNKNOWN));
+            if (topic.role().isMirrored()) {
+                statuses.of(topic.name()).stream()
+                        .filter(part -> part.id().topicId().equals(topic.topicId()))
+                        .forEach(part -> partitions.set(part.id().partition(), progress(topic, part)));
+            } else {
+                store.choice(topic.topicId()).ifPresent(choice -> IntStream.range(0, topic.partitions())
+                        .forEach(i -> partitions.set(i, Progress.halted(choice.stableOffset(i), Shortfall.STOPPED))));
+            }
+            progress.put(topic.topicId(), partitions);
+        }
+        return progress;
+    }
+
+    /** A failover restores the handed-over records that are not copied back yet, so they count as mirrored. */
+    private Progress progress(LocalTopic topic, PartitionStatus part) {
+        Shortfall halted =
+                topic.role().isPaused() ? Shortfall.PAUSED : part.phase() == Phase.FAILED ? Shortfall.FAILED : null;
+        if (part.log().isEmpty()) {
+            return Progress.halted(-1, halted);
+        }
+        boolean unrelated = part.state() == null || Lifecycle.mayHaveForeignRecords(part.state());
+        long end = Math.max(unrelated ? 0 : part.log().get().highWatermark(), mirror.handedOverOffset(part.id()));
+        long completeAtMs = part.lastCompleteAtMs();
+        return new Progress(
+                part.openTransaction() < 0 ? end : Math.min(end, part.openTransaction()),
+                end,
+                completeAtMs < 0
+                        ? -1
+                        : completeAtMs + clock.getAsLong() - mirror.executor().nowMs(),
+                halted);
+    }
+}

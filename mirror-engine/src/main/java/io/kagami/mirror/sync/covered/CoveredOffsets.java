@@ -1,0 +1,385 @@
+package io.kagami.mirror.sync.covered;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.core.group.SyncedOffset;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalCluster.Refused;
+import io.kagami.mirror.ports.MirrorPartition;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.status.FinalLog;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.core.Progress;
+import io.kagami.mirror.sync.core.Shortfall;
+import io.kagami.mirror.sync.core.StopChoice;
+import io.kagami.mirror.sync.core.SyncRound;
+import io.kagami.mirror.sync.offsets.SyncedGroups;
+import io.kagami.mirror.sync.offsets.WriteBackMarks;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
+import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Chooses the round to which an unplanned failover sets the synced groups back, and reports where they may skip work nevertheless. It does not need the
+ * source. Used on the mirror's loop only.
+ */
+public final class CoveredOffsets {
+    /** A failover waits this long for its choice to be stored. */
+    private static final long STORE_MS = 5_000;
+
+    private static final int LEFT_OUT_CHARACTERS_MAX = 4_000;
+    private static final StatusSnapshot NO_STATUSES = new StatusSnapshot(Map.of(), List.of());
+
+    /**
+     * What a failover would do now.
+     *
+     * @param agesMs by topic, of the offsets that its groups would get; without the topics whose groups keep their latest ones
+     */
+    public record Preview(Map<String, Long> agesMs, List<Notice> warnings) {
+        public static final Preview NONE = new Preview(Map.of(), List.of());
+    }
+
+    private final MirrorContext mirror;
+    private final SyncedGroups synced;
+    private final CoveredStore store;
+    private final Coverage coverage;
+    private final LongSupplier clock;
+
+    public CoveredOffsets(
+            MirrorContext mirror, SyncedGroups synced, CoveredStore store, Coverage coverage, LongSupplier clock) {
+        this.mirror = mirror;
+        this.synced = synced;
+        this.store = store;
+        this.coverage = coverage;
+        this.clock = clock;
+    }
+
+    /** Whether the topic was stopped by a failover that is neither a drain nor a consistent one. */
+    static boolean isUnplanned(LocalTopic topic) {
+        return topic.role().isStopped()
+                && !topic.role().wasDrained()
+                && !topic.role().lastStop().isConsistent();
+    }
+
+    /**
+     * Must complete before the stop is recorded. It never fails.
+     *
+     * @param syncAgeMs of a topic's latest offsets, or -1
+     */
+    public CompletableFuture<Void> choose(List<LocalTopic> topics, boolean latest, ToLongFunction<String> syncAgeMs) {
+        if (topics.isEmpty() || store.rounds().isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return coverage.statuses().thenCompose(statuses -> {
+            List<LocalTopic> mirrored = topics.stream()
+                    .flatMap(topic -> mirror.cluster().topic(topic.name()).stream())
+                    .filter(topic -> topic.role().isMirroredBy(mirror.name()))
+                    .toList();
+            // The stop deletes the marks that tell these offsets from the source's own.
+            mirrored.stream()
+                    .filter(LocalTopic::isForwarded)
+                    .forEach(topic -> synced.forEach(topic.topicId(), (key, last) -> {
+                        if (isWrittenBack(key, last)) {
+                            store.fix(key, last.sourceOffset());
+                        }
+                    }));
+            choices(mirrored, statuses, latest, syncAgeMs).forEach(store::put);
+            return flush();
+        });
+    }
+
+    /** Whether the source's offset is the progress of a group that has moved to this cluster. */
+    private boolean isWrittenBack(SyncedOffsets.Key key, SyncedOffset last) {
+        return new WriteBackMarks(mirror, synced)
+                .get(key)
+                .filter(mark -> mark.matches(last.sourceOffset()))
+                .isPresent();
+    }
+
+    private CompletableFuture<Void> flush() {
+        return store.flush().acceptEither(new Flow(mirror.executor()).delay(STORE_MS), done -> {});
+    }
+
+    /** Empty if there is no round. */
+    private Map<Uuid, StopChoice> choices(
+            List<LocalTopic> topics, StatusSnapshot statuses, boolean latest, ToLongFunction<String> syncAgeMs) {
+        if (store.rounds().isEmpty()) {
+            return Map.of();
+        }
+        Map<Uuid, List<Progress>> progress = coverage.progress(statuses);
+        SyncRound covered = store.rounds().observe(progress);
+        SyncRound round = latest ? store.rounds().newest() : covered;
+        String leftOut = leftOut(round, progress);
+        Map<Uuid, StopChoice> choices = new HashMap<>();
+        for (LocalTopic topic : topics) {
+            Uuid id = topic.topicId();
+            boolean goesBack = !latest
+                    && !groups(topic, (key, last) -> store.history(key)
+                                    .filter(history ->
+                                            history.nearest(round.id()).offset() < last.sourceOffset())
+                                    .isPresent())
+                            .isEmpty();
+            long ageMs = syncAgeMs.applyAsLong(topic.name());
+            List<Progress> partitions = progress.getOrDefault(id, List.of());
+            choices.put(
+                    id,
+                    new StopChoice(
+                            topic.desiredIndex(),
+                            round.id(),
+                            latest,
+                            goesBack,
+                            goesBack ? offsetsAtMs(topic, round) : ageMs < 0 ? -1 : clock.getAsLong() - ageMs,
+                            groups(topic, (key, last) -> !synced.isAbsent(key)).isEmpty() ? "" : leftOut,
+                            IntStream.range(0, partitions.size())
+                                    .mapToObj(i -> round.stableOffset(id, i, partitions.get(i)))
+                                    .toList()));
+        }
+        return choices;
+    }
+
+    /** Without a complete sync of the topic, the time is known only if all its offsets were read after the round. */
+    private long offsetsAtMs(LocalTopic topic, SyncRound round) {
+        return Optional.ofNullable(round.syncedAtMs().get(topic.topicId()))
+                .orElseGet(() -> store.hasOffsets(topic.topicId(), round.id()) ? -1 : round.readAtMs());
+    }
+
+    private String leftOut(SyncRound round, Map<Uuid, List<Progress>> progress) {
+        List<String> names = new ArrayList<>();
+        for (LocalTopic topic : coverage.topics().stream()
+                .sorted(Comparator.comparing(LocalTopic::name))
+                .toList()) {
+            for (int i = 0; i < topic.partitions(); i++) {
+                Shortfall shortfall = round.shortfall(
+                        topic.topicId(), i, progress.get(topic.topicId()).get(i));
+                if (shortfall != null) {
+                    names.add(name(new PartitionName(topic.name(), i), shortfall));
+                }
+            }
+        }
+        return Texts.named(names, name -> name);
+    }
+
+    private static String name(PartitionName at, Shortfall shortfall) {
+        return at.topic() + "-" + at.partition() + " (" + shortfall.text() + ")";
+    }
+
+    /** The selected groups of which an offset for the topic matches, and was committed on the source. */
+    private Set<String> groups(LocalTopic topic, BiPredicate<SyncedOffsets.Key, SyncedOffset> test) {
+        Set<String> groups = new TreeSet<>();
+        synced.forEach(topic.topicId(), (key, last) -> {
+            if (test.test(key, last) && !(topic.isForwarded() && isWrittenBack(key, last))) {
+                groups.add(key.group());
+            }
+        });
+        groups.removeIf(group -> !mirror.config().syncs().groups().matches(group));
+        return groups;
+    }
+
+    public CompletableFuture<Preview> preview(List<LocalTopic> topics, boolean latest) {
+        CompletableFuture<StatusSnapshot> read =
+                store.rounds().isEmpty() ? CompletableFuture.completedFuture(NO_STATUSES) : coverage.statuses();
+        return read.thenApply(statuses -> {
+            Map<Uuid, StopChoice> choices = choices(topics, statuses, latest, topic -> -1);
+            List<Notice> warnings = new ArrayList<>();
+            choices.values().stream().flatMap(CoveredOffsets::leftOut).findAny().ifPresent(warnings::add);
+
+            Map<String, Long> agesMs = new HashMap<>();
+            Set<String> uncovered = new TreeSet<>();
+            for (LocalTopic topic : topics) {
+                Optional<StopChoice> choice = Optional.ofNullable(choices.get(topic.topicId()));
+                choice.filter(StopChoice::goesBack).ifPresent(back -> agesMs.put(topic.name(), ageMs(back)));
+                Map<Integer, Long> starts = new HashMap<>();
+                statuses.of(topic.name()).forEach(part -> part.log()
+                        .ifPresent(log -> starts.put(part.id().partition(), log.startOffset())));
+                uncovered.addAll(groups(
+                        topic,
+                        (key, last) -> isUncovered(
+                                choice,
+                                key,
+                                last,
+                                latest ? Long.MAX_VALUE : starts.getOrDefault(key.partition(), 0L))));
+            }
+            uncovered(uncovered).forEach(warnings::add);
+            if (!agesMs.isEmpty()) {
+                warnings.add(StatusCode.OFFSETS_GO_BACK.of(Texts.named(new TreeSet<>(agesMs.keySet()), name -> name)));
+            }
+            return new Preview(agesMs, warnings);
+        });
+    }
+
+    /** Whether a group that resumes at this offset may skip work, although all partitions have passed the chosen round. */
+    private boolean isUncovered(Optional<StopChoice> choice, SyncedOffsets.Key key, SyncedOffset last, long offset) {
+        long covered = choice.flatMap(chosen -> store.history(key).flatMap(history -> history.at(chosen.round())))
+                .map(GroupPosition::offset)
+                .orElse(-1L);
+        long resumed = Math.max(offset, store.paddingEnd(key.topicId(), key.partition()));
+        return last.state() != SyncedOffset.State.GONE && covered < Math.min(last.sourceOffset(), resumed);
+    }
+
+    private static Stream<Notice> leftOut(StopChoice choice) {
+        return choice.leftOut().isEmpty()
+                ? Stream.empty()
+                : Stream.of(StatusCode.PARTITIONS_NOT_COVERED.of(choice.leftOut()));
+    }
+
+    private static Stream<Notice> uncovered(Set<String> groups) {
+        return groups.isEmpty()
+                ? Stream.empty()
+                : Stream.of(StatusCode.GROUPS_NOT_COVERED.of(Texts.named(groups, Printable::of)));
+    }
+
+    private long ageMs(StopChoice choice) {
+        return ageMs(choice.offsetsAtMs());
+    }
+
+    private long ageMs(long atMs) {
+        return atMs < 0 ? -1 : Math.max(0, clock.getAsLong() - atMs);
+    }
+
+    /** The age of the offsets that the topic's groups have got, or would get as of the last observation; empty if those are the latest ones. */
+    public Optional<Long> ageMs(LocalTopic topic) {
+        return topic.role().isMirrored()
+                ? store.rounds()
+                        .earlierChoice()
+                        .filter(round -> store.hasOffsets(topic.topicId()))
+                        .map(round -> ageMs(offsetsAtMs(topic, round)))
+                : choice(topic).filter(choice -> !choice.latest()).map(this::ageMs);
+    }
+
+    private Optional<StopChoice> choice(LocalTopic topic) {
+        return store.choice(topic.topicId()).filter(any -> isUnplanned(topic));
+    }
+
+    /** A group that resumes below this offset skips the records of a retention gap, as if the log started there. */
+    public CompletableFuture<Void> beforePadding(MirrorPartition id, long endOffset) {
+        return store.putPaddingEnd(id.topicId(), id.partition(), endOffset).thenAccept(stored -> {
+            if (!stored) {
+                throw new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), "the coordinator cannot store the gap");
+            }
+        });
+    }
+
+    /** Makes up for choices that were not stored, and names the partitions that have lost records since theirs. It never fails. */
+    public CompletableFuture<Void> beforeWritable(List<FinalLog> logs) {
+        List<LocalTopic> topics = logs.stream()
+                .map(log -> log.id().topic())
+                .distinct()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .filter(topic -> isUnplanned(topic) && topic.role().isStopping())
+                .toList();
+        if (topics.isEmpty() || store.rounds().isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        for (boolean latest : List.of(false, true)) {
+            List<LocalTopic> lacking = topics.stream()
+                    .filter(topic -> choice(topic).isEmpty()
+                            && latest == topic.role().lastStop().options().contains(Permit.LATEST_OFFSETS))
+                    .toList();
+            if (!lacking.isEmpty()) {
+                choices(lacking, NO_STATUSES, latest, topic -> -1).forEach(store::put);
+            }
+        }
+        List<String> shortened = logs.stream()
+                .filter(this::noteShortened)
+                .map(log -> name(log.at(), Shortfall.BEHIND))
+                .toList();
+        if (!shortened.isEmpty()) {
+            addLeftOut(Texts.named(shortened, name -> name));
+        }
+        return flush();
+    }
+
+    private boolean noteShortened(FinalLog log) {
+        int partition = log.id().partition();
+        Optional<StopChoice> choice = mirror.cluster()
+                .topic(log.id().topic())
+                .flatMap(this::choice)
+                .filter(chosen -> chosen.stableOffset(partition) > log.mirroredEnd());
+        choice.ifPresent(chosen -> {
+            List<Long> offsets = new ArrayList<>(chosen.stableOffsets());
+            offsets.set(partition, log.mirroredEnd());
+            store.put(log.id().topicId(), chosen.with(chosen.leftOut(), offsets));
+        });
+        return choice.isPresent();
+    }
+
+    private void addLeftOut(String names) {
+        for (LocalTopic topic : coverage.topics()) {
+            choice(topic)
+                    .filter(choice -> store.hasOffsets(topic.topicId())
+                            && choice.leftOut().length() < LEFT_OUT_CHARACTERS_MAX)
+                    .ifPresent(choice -> store.put(
+                            topic.topicId(),
+                            choice.with(
+                                    choice.leftOut().isEmpty() ? names : names + ", " + choice.leftOut(),
+                                    choice.stableOffsets())));
+        }
+    }
+
+    /** Whether the failover of this stopping topic has found offsets to set back. */
+    boolean goesBack(String topic) {
+        return mirror.cluster()
+                .topic(topic)
+                .flatMap(this::choice)
+                .filter(StopChoice::goesBack)
+                .isPresent();
+    }
+
+    /** The offset to which the topic's failover sets a group back, unless that has moved to this cluster. */
+    Optional<GroupPosition> target(String topic, SyncedOffsets.Key key) {
+        return mirror.cluster()
+                .topic(topic)
+                .flatMap(this::choice)
+                .filter(choice -> !choice.latest())
+                .flatMap(choice -> store.history(key).map(history -> history.nearest(choice.round())));
+    }
+
+    /** Where the groups of a stopped topic may skip work. The offsets that they really have count, so a failure of an earlier coordinator shows too. */
+    public List<Notice> risks(LocalTopic topic, Collection<GroupComparison.Row> offsets) {
+        if (!isUnplanned(topic)) {
+            return List.of();
+        }
+        Optional<StopChoice> choice = choice(topic);
+        Map<SyncedOffsets.Key, GroupComparison.Row> rows = new HashMap<>();
+        offsets.forEach(row -> rows.put(
+                new SyncedOffsets.Key(row.group(), topic.topicId(), row.at().partition()), row));
+        Set<String> uncovered = groups(topic, (key, last) -> {
+            GroupComparison.Row row = rows.get(key);
+            return rows.isEmpty()
+                    ? isUncovered(choice, key, last, Long.MAX_VALUE)
+                    : row != null && !row.moved() && isUncovered(choice, key, last, row.offset());
+        });
+        return Stream.concat(choice.stream().flatMap(CoveredOffsets::leftOut), uncovered(uncovered))
+                .toList();
+    }
+
+    /** The choice stays, because later failovers of other topics need its last stable offsets. */
+    public void onReceipt(String name) {
+        mirror.cluster()
+                .topic(name)
+                .filter(topic ->
+                        topic.role().isStopped() && !topic.role().isStopping() && store.hasOffsets(topic.topicId()))
+                .ifPresent(topic -> store.retainOffsets(topic.topicId(), key -> false));
+    }
+}

@@ -1,0 +1,325 @@
+package io.kagami.mirror.sync.covered;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.ports.FailoverStore.Table;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.sync.core.OffsetHistory;
+import io.kagami.mirror.sync.core.StopChoice;
+import io.kagami.mirror.sync.core.SyncRound;
+import io.kagami.mirror.sync.core.SyncRounds;
+import io.kagami.protocol.LongNames;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiPredicate;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The kept sync rounds, the group offsets in them, and the choices of failovers. The rows need no atomicity, because a lost write of an offset leaves an
+ * older value, which every later round covers too. Used on the mirror's loop only.
+ */
+public final class CoveredStore {
+    private static final Logger LOG = LoggerFactory.getLogger(CoveredStore.class);
+    private static final int BYTES_PER_WRITE = 1 << 20;
+
+    /** Beyond these numbers of characters, offsets are kept without their metadata. */
+    private static final int METADATA_MAX = 8 << 20;
+
+    private static final int ROW_METADATA_MAX = 1 << 20;
+
+    private record Row(Uuid topicId, String group) {
+        static Row of(SyncedOffsets.Key key) {
+            return new Row(key.topicId(), key.group());
+        }
+
+        String name() {
+            return CoveredRows.GROUP + topicId + "/" + group;
+        }
+    }
+
+    /** @param value null deletes the row */
+    private record Write(String name, Supplier<ByteBuffer> value, Runnable failed) {}
+
+    private final MirrorContext mirror;
+    private final Flow flow;
+    private final Flow.Gate turns;
+    private final Map<Uuid, Map<String, Map<Integer, OffsetHistory>>> histories = new HashMap<>();
+    private final Map<Uuid, StopChoice> choices = new HashMap<>();
+    /** By topic and partition, where the last padded retention gap ends. */
+    private final Map<Uuid, Map<Integer, Long>> paddingEnds = new HashMap<>();
+
+    private final Set<Uuid> changedPaddings = new LinkedHashSet<>();
+    private final Set<Row> changedRows = new LinkedHashSet<>();
+    private final Set<Uuid> changedChoices = new LinkedHashSet<>();
+    /** A null value is a round whose write has failed. */
+    private final Map<Long, SyncRound> storedRounds = new TreeMap<>();
+
+    private SyncRounds rounds = new SyncRounds(List.of());
+    private long lastId;
+    private long metadata;
+    private boolean failing;
+
+    public CoveredStore(MirrorContext mirror) {
+        this.mirror = mirror;
+        this.flow = new Flow(mirror.executor());
+        this.turns = new Flow.Gate(flow, 1);
+    }
+
+    public void load(Map<String, ByteBuffer> rows) {
+        rows.forEach((name, value) -> {
+            String[] parts = name.split("/", 3);
+            if (name.startsWith(CoveredRows.ROUND)) {
+                long id = Long.parseLong(parts[1]);
+                storedRounds.put(id, CoveredRows.round(id, value));
+                lastId = Math.max(lastId, id);
+            } else if (name.startsWith(CoveredRows.CHOICE)) {
+                StopChoice choice = CoveredRows.choice(value);
+                choices.put(Uuid.fromString(parts[1]), choice);
+                lastId = Math.max(lastId, choice.round());
+            } else if (name.startsWith(CoveredRows.PADDING)) {
+                paddingEnds.put(Uuid.fromString(parts[1]), CoveredRows.paddingEnds(value));
+            } else if (name.startsWith(CoveredRows.GROUP)) {
+                Map<Integer, OffsetHistory> partitions = CoveredRows.histories(value);
+                ofTopic(Uuid.fromString(parts[1])).put(LongNames.share(parts[2]), partitions);
+                metadata += metadata(partitions);
+                partitions.values().forEach(history -> history.entries()
+                        .forEach(entry -> lastId = Math.max(lastId, entry.round())));
+            }
+        });
+        rounds = new SyncRounds(storedRounds.values());
+    }
+
+    private Map<String, Map<Integer, OffsetHistory>> ofTopic(Uuid topicId) {
+        return histories.computeIfAbsent(topicId, any -> new HashMap<>());
+    }
+
+    private static long metadata(Map<Integer, OffsetHistory> partitions) {
+        return partitions.values().stream()
+                .flatMap(history -> history.entries().stream())
+                .mapToLong(entry -> entry.value().metadata().length())
+                .sum();
+    }
+
+    /** The next {@link #flush} stores their changes. */
+    SyncRounds rounds() {
+        return rounds;
+    }
+
+    private Map<Integer, OffsetHistory> partitions(Row row) {
+        return histories.getOrDefault(row.topicId(), Map.of()).getOrDefault(row.group(), Map.of());
+    }
+
+    Optional<OffsetHistory> history(SyncedOffsets.Key key) {
+        return Optional.ofNullable(partitions(Row.of(key)).get(key.partition()));
+    }
+
+    /** Begins a round with the offsets that have changed. */
+    void addRound(Map<SyncedOffsets.Key, GroupPosition> offsets, long readAtMs, Map<Uuid, Long> syncedAtMs) {
+        long id = ++lastId;
+        List<Long> ids = rounds.all().stream().map(SyncRound::id).toList();
+        Map<Row, Map<Integer, GroupPosition>> byRow = new HashMap<>();
+        offsets.forEach((key, value) ->
+                byRow.computeIfAbsent(Row.of(key), any -> new HashMap<>()).put(key.partition(), value));
+        byRow.forEach((row, values) -> {
+            NavigableSet<Long> kept = new TreeSet<>(ids);
+            choice(row.topicId()).ifPresent(choice -> kept.add(choice.round()));
+            add(row, values, id, kept);
+        });
+        rounds.add(id, readAtMs, syncedAtMs);
+    }
+
+    private void add(Row row, Map<Integer, GroupPosition> values, long id, NavigableSet<Long> kept) {
+        Map<Integer, OffsetHistory> partitions =
+                ofTopic(row.topicId()).computeIfAbsent(row.group(), any -> new TreeMap<>());
+        long before = metadata(partitions);
+        long added = values.values().stream()
+                .mapToLong(value -> Objects.toString(value.metadata(), "").length())
+                .sum();
+        boolean fits = before + added <= ROW_METADATA_MAX && metadata + added <= METADATA_MAX;
+        values.forEach((partition, read) -> {
+            GroupPosition value = new GroupPosition(
+                    read.offset(), read.leaderEpoch(), fits ? Objects.toString(read.metadata(), "") : "");
+            partitions.compute(
+                    partition,
+                    (any, history) -> history == null ? OffsetHistory.of(id, value) : history.with(id, value, kept));
+        });
+        metadata += metadata(partitions) - before;
+        changedRows.add(row);
+    }
+
+    boolean hasOffsets(Uuid topicId) {
+        return histories.containsKey(topicId);
+    }
+
+    boolean hasOffsets(Uuid topicId, long round) {
+        return histories.getOrDefault(topicId, Map.of()).values().stream()
+                .flatMap(partitions -> partitions.values().stream())
+                .anyMatch(history -> history.at(round).isPresent());
+    }
+
+    /** Makes the offset the value of all rounds. */
+    void fix(SyncedOffsets.Key key, long offset) {
+        Map<Integer, OffsetHistory> partitions =
+                ofTopic(key.topicId()).computeIfAbsent(key.group(), any -> new TreeMap<>());
+        OffsetHistory replaced =
+                partitions.put(key.partition(), OffsetHistory.of(0, new GroupPosition(offset, -1, "")));
+        metadata -= replaced == null ? 0 : metadata(Map.of(key.partition(), replaced));
+        changedRows.add(Row.of(key));
+    }
+
+    Set<Uuid> topicIds() {
+        return Set.copyOf(histories.keySet());
+    }
+
+    /** Drops the other offsets of the topic, and all rounds with the last offset of the mirror. */
+    void retainOffsets(Uuid topicId, Predicate<SyncedOffsets.Key> needed) {
+        ofTopic(topicId).entrySet().removeIf(group -> {
+            Map<Integer, OffsetHistory> partitions = group.getValue();
+            metadata -= metadata(partitions);
+            if (partitions
+                    .keySet()
+                    .removeIf(partition -> !needed.test(new SyncedOffsets.Key(group.getKey(), topicId, partition)))) {
+                changedRows.add(new Row(topicId, group.getKey()));
+            }
+            metadata += metadata(partitions);
+            return partitions.isEmpty();
+        });
+        histories.remove(topicId, Map.of());
+        if (histories.isEmpty()) {
+            rounds.clear();
+        }
+    }
+
+    Optional<StopChoice> choice(Uuid topicId) {
+        return Optional.ofNullable(choices.get(topicId));
+    }
+
+    void put(Uuid topicId, StopChoice choice) {
+        if (!choice.equals(choices.put(topicId, choice))) {
+            changedChoices.add(topicId);
+        }
+    }
+
+    void retainChoices(BiPredicate<Uuid, StopChoice> needed) {
+        choices.entrySet().removeIf(each -> {
+            boolean obsolete = !needed.test(each.getKey(), each.getValue());
+            if (obsolete) {
+                changedChoices.add(each.getKey());
+            }
+            return obsolete;
+        });
+    }
+
+    /** 0 if the partition has had no padding. */
+    long paddingEnd(Uuid topicId, int partition) {
+        return paddingEnds.getOrDefault(topicId, Map.of()).getOrDefault(partition, 0L);
+    }
+
+    /** Completes with whether it is stored. */
+    CompletableFuture<Boolean> putPaddingEnd(Uuid topicId, int partition, long offset) {
+        paddingEnds.computeIfAbsent(topicId, any -> new TreeMap<>()).put(partition, offset);
+        changedPaddings.add(topicId);
+        return flush().thenApply(done -> !failing);
+    }
+
+    void retainPaddings(Set<Uuid> topicIds) {
+        paddingEnds.keySet().stream().filter(id -> !topicIds.contains(id)).forEach(changedPaddings::add);
+        paddingEnds.keySet().retainAll(topicIds);
+    }
+
+    /** Writes what has changed. It also completes after a failure, which the next call makes up for. */
+    CompletableFuture<Void> flush() {
+        return turns.run(() -> {
+            Iterator<Write> writes = takeWrites().iterator();
+            return flow.iterate(writes, rest -> !rest.hasNext(), this::writeSome)
+                    .thenAccept(done -> {});
+        });
+    }
+
+    /** A round is written after its offsets, and before its predecessors are deleted. */
+    private List<Write> takeWrites() {
+        List<Write> writes = new ArrayList<>();
+        for (Row row : changedRows) {
+            writes.add(new Write(
+                    row.name(),
+                    () -> partitions(row).isEmpty() ? null : CoveredRows.bytes(partitions(row)),
+                    () -> changedRows.add(row)));
+        }
+        changedRows.clear();
+        Set<Long> dropped = new TreeSet<>(storedRounds.keySet());
+        for (SyncRound round : rounds.all()) {
+            dropped.remove(round.id());
+            if (!round.equals(storedRounds.put(round.id(), round))) {
+                writes.add(roundWrite(round.id(), () -> CoveredRows.bytes(round)));
+            }
+        }
+        dropped.forEach(id -> writes.add(roundWrite(id, () -> null)));
+        storedRounds.keySet().removeAll(dropped);
+        for (Uuid topicId : changedChoices) {
+            writes.add(new Write(
+                    CoveredRows.CHOICE + topicId,
+                    () -> choice(topicId).map(CoveredRows::bytes).orElse(null),
+                    () -> changedChoices.add(topicId)));
+        }
+        changedChoices.clear();
+        for (Uuid topicId : changedPaddings) {
+            writes.add(new Write(
+                    CoveredRows.PADDING + topicId,
+                    () -> paddingEnds.containsKey(topicId) ? CoveredRows.paddingBytes(paddingEnds.get(topicId)) : null,
+                    () -> changedPaddings.add(topicId)));
+        }
+        changedPaddings.clear();
+        return writes;
+    }
+
+    private Write roundWrite(long id, Supplier<ByteBuffer> value) {
+        return new Write(CoveredRows.ROUND + id, value, () -> storedRounds.put(id, null));
+    }
+
+    private CompletableFuture<Iterator<Write>> writeSome(Iterator<Write> rest) {
+        List<Write> some = new ArrayList<>();
+        Map<String, ByteBuffer> rows = new LinkedHashMap<>();
+        long bytes = 0;
+        while (rest.hasNext() && bytes < BYTES_PER_WRITE) {
+            Write write = rest.next();
+            ByteBuffer value = write.value().get();
+            some.add(write);
+            rows.put(write.name(), value);
+            bytes += LongNames.bytes(write.name()) + (value == null ? 0 : value.remaining());
+        }
+        return flow.on(mirror.failovers().write(mirror.name(), Table.COVERED, rows))
+                .handle((written, failure) -> {
+                    if (failure != null) {
+                        rest.forEachRemaining(some::add);
+                        some.forEach(write -> write.failed().run());
+                    }
+                    if (failure != null && !failing) {
+                        LOG.atWarn()
+                                .addKeyValue("mirror", mirror.name())
+                                .addKeyValue("reason", Texts.reason(failure))
+                                .log("Cannot store the covered group offsets; a new coordinator would use older ones");
+                    }
+                    failing = failure != null;
+                    return rest;
+                });
+    }
+}

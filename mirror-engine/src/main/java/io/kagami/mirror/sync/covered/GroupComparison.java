@@ -1,0 +1,280 @@
+package io.kagami.mirror.sync.covered;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupDifference;
+import io.kagami.mirror.core.group.GroupRules;
+import io.kagami.mirror.core.group.SyncedOffset;
+import io.kagami.mirror.core.start.StartOffsets;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.sync.offsets.GapOffsets;
+import io.kagami.mirror.sync.offsets.SyncedGroups;
+import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Compares the destination's current group offsets with the stored source offsets. It does not need the source, and gives the same result after a
+ * restart. Used on the mirror's loop only.
+ */
+public final class GroupComparison {
+    private static final Logger LOG = LoggerFactory.getLogger(GroupComparison.class);
+
+    /**
+     * @param offset on the destination, or -1
+     * @param last null if no offset was read from the source
+     * @param difference null if there is none, or if the group is not selected
+     * @param atLogStart whether an offset that differs from the source's is not above the destination's log start offset
+     * @param moved whether the offset is the group's own progress on the destination
+     */
+    public record Row(
+            String group,
+            PartitionName at,
+            long offset,
+            SyncedOffset last,
+            long ageMs,
+            GroupDifference difference,
+            boolean atLogStart,
+            boolean moved) {
+        /** A sync raises an offset whose records were deleted to the log start offset, which is no fault of the copy. */
+        public boolean isExpected() {
+            return difference.isExpected() || (difference == GroupDifference.AHEAD && atLogStart);
+        }
+    }
+
+    private final MirrorContext mirror;
+    private final PartitionLeaders leaders;
+    private final SyncedGroups synced;
+    private final CoveredOffsets covered;
+    private final GapOffsets gaps;
+    private final Map<String, List<Row>> differing = new HashMap<>();
+    private final Map<String, String> failures = new HashMap<>();
+
+    public GroupComparison(
+            MirrorContext mirror, PartitionLeaders leaders, SyncedGroups synced, CoveredOffsets covered) {
+        this.covered = covered;
+        this.leaders = leaders;
+        this.mirror = mirror;
+        this.synced = synced;
+        this.gaps = new GapOffsets(mirror, leaders);
+    }
+
+    /**
+     * {@code done} gets every offset of the topics, or none if they cannot be read; {@link #differences} then gives the reason. It is called
+     * even if the comparison throws, because a failover waits for it.
+     */
+    public void compare(Collection<LocalTopic> topics, Consumer<List<Row>> done) {
+        Map<String, Uuid> ids = new HashMap<>();
+        topics.forEach(topic -> ids.put(topic.name(), topic.topicId()));
+        Set<String> forwarded = topics.stream()
+                .filter(topic -> topic.role().isOrWasForwarded())
+                .map(LocalTopic::name)
+                .collect(Collectors.toSet());
+        Consumer<Throwable> failed = failure -> {
+            ids.keySet().forEach(topic -> failures.put(topic, Texts.reason(failure)));
+            done.accept(List.of());
+        };
+        attempt(() -> mirror.groups().standings(ids.keySet()), failed)
+                .ifPresent(standings -> mirror.onLoop(
+                        standings,
+                        groups -> attempt(() -> needingLogs(ids, groups), failed)
+                                .ifPresent(names -> leaders.statuses(
+                                        names,
+                                        statuses -> gaps.ranges(topics, ranges -> attempt(
+                                                        () -> remember(
+                                                                ids,
+                                                                rows(
+                                                                        ids,
+                                                                        groups,
+                                                                        statuses.byPartition(),
+                                                                        forwarded,
+                                                                        ranges)),
+                                                        failed)
+                                                .ifPresent(done)))),
+                        failed));
+    }
+
+    /** Only an offset that differs from the source's is judged by the range of its log. */
+    private Set<String> needingLogs(Map<String, Uuid> ids, Map<String, Standing> groups) {
+        Set<String> topics = new HashSet<>();
+        groups.forEach((group, standing) -> standing.offsets().forEach((at, committed) -> {
+            SyncedOffset last = synced.get(new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition()));
+            if (last != null && last.sourceOffset() != committed.offset()) {
+                topics.add(at.topic());
+            }
+        }));
+        return topics;
+    }
+
+    private <T> Optional<T> attempt(Supplier<T> step, Consumer<Throwable> failed) {
+        try {
+            return Optional.of(step.get());
+        } catch (RuntimeException e) {
+            LOG.atError()
+                    .addKeyValue("mirror", mirror.name())
+                    .setCause(e)
+                    .log("The comparison of group offsets failed");
+            failed.accept(e);
+            return Optional.empty();
+        }
+    }
+
+    private List<Row> remember(Map<String, Uuid> ids, List<Row> rows) {
+        ids.keySet().forEach(this::forget);
+        differing.putAll(
+                rows.stream().filter(row -> row.difference() != null).collect(Collectors.groupingBy(row -> row.at()
+                        .topic())));
+        return rows;
+    }
+
+    private List<Row> rows(
+            Map<String, Uuid> ids,
+            Map<String, Standing> groups,
+            Map<PartitionName, PartitionStatus> statuses,
+            Set<String> forwarded,
+            GapOffsets.Ranges ranges) {
+        Map<String, Set<PartitionName>> partitions = new HashMap<>();
+        groups.forEach((group, standing) ->
+                partitions.put(group, new HashSet<>(standing.offsets().keySet())));
+        ids.forEach((topic, id) -> synced.forEach(id, (key, last) -> partitions
+                .computeIfAbsent(key.group(), group -> new HashSet<>())
+                .add(new PartitionName(topic, key.partition()))));
+        Map<String, StartOffsets> starts = new HashMap<>();
+        ids.keySet()
+                .forEach(topic -> starts.put(
+                        topic, StartOffsets.of(mirror.cluster().configs().overrides(topic))));
+        List<Row> rows = new ArrayList<>();
+        partitions.forEach((group, all) -> {
+            Standing standing = groups.getOrDefault(group, Standing.NONE);
+            // Once for each group: matching the longest ID takes milliseconds.
+            boolean selected = mirror.config().syncs().groups().matches(group);
+            for (PartitionName at : all) {
+                SyncedOffsets.Key key = new SyncedOffsets.Key(group, ids.get(at.topic()), at.partition());
+                SyncedOffset last = synced.get(key);
+                long offset = offsetAfterStop(statuses.get(at), at, standing, last);
+                GroupDifference difference = GroupDifference.of(
+                        last,
+                        ranges.withoutGap(at, offset),
+                        standing.subscribed().contains(at.topic()));
+                if (difference == GroupDifference.AHEAD
+                        && last.sourceOffset()
+                                < starts.get(at.topic()).leftOut(at.partition()).endOffset()) {
+                    difference = GroupDifference.LEFT_OUT;
+                } else if (forwarded.contains(at.topic())) {
+                    difference = GroupDifference.ofForwarded(
+                            last,
+                            ranges.withoutGap(at, offset),
+                            standing.subscribed().contains(at.topic()));
+                }
+                long ageMs = synced.ageMs(key);
+                if ((difference == GroupDifference.BEHIND || difference == GroupDifference.CLAMPED)
+                        && covered.target(at.topic(), key)
+                                .filter(target -> ranges.withoutGap(at, offset) >= target.offset())
+                                .isPresent()) {
+                    // The failover has set the group back.
+                    difference = null;
+                    ageMs = mirror.cluster()
+                            .topic(at.topic())
+                            .flatMap(covered::ageMs)
+                            .orElse(-1L);
+                }
+                boolean named = difference != null && selected;
+                if (offset >= 0 || named) {
+                    long startOffset = Optional.ofNullable(statuses.get(at))
+                            .flatMap(PartitionStatus::log)
+                            .map(log -> log.startOffset())
+                            .orElse(Long.MIN_VALUE);
+                    boolean moved = last != null
+                            && GroupRules.hasMoved(
+                                    last,
+                                    ranges.withoutGap(at, offset),
+                                    standing.subscribed().contains(at.topic()),
+                                    startOffset);
+                    rows.add(new Row(
+                            group, at, offset, last, ageMs, named ? difference : null, offset <= startOffset, moved));
+                }
+            }
+        });
+        return rows;
+    }
+
+    /** A stop advances a clamped offset over the records that have arrived since the sync. For an active topic, this predicts the result. */
+    private long offsetAfterStop(PartitionStatus status, PartitionName at, Standing standing, SyncedOffset last) {
+        long offset = standing.offset(at);
+        if (offset < 0
+                || status == null
+                || GroupDifference.of(last, offset, standing.subscribed().contains(at.topic()))
+                        != GroupDifference.CLAMPED
+                || !mirror.covers(at.topic())) {
+            return offset;
+        }
+        return status.log()
+                .map(log -> GroupRules.atStop(last, offset, true, log.endOffset(), FencedOffset.range(log)))
+                .orElse(offset);
+    }
+
+    /** One notice for each wanted kind of difference that the last comparison of these topics found. */
+    public List<Notice> differences(Collection<String> topics, Predicate<Row> wanted) {
+        Map<GroupDifference, Map<String, List<Row>>> kinds = new EnumMap<>(GroupDifference.class);
+        topics.stream()
+                .flatMap(topic -> differing.getOrDefault(topic, List.of()).stream())
+                .filter(wanted)
+                .forEach(row -> kinds.computeIfAbsent(row.difference(), kind -> new TreeMap<>())
+                        .computeIfAbsent(row.group(), group -> new ArrayList<>())
+                        .add(row));
+        List<Notice> notices = new ArrayList<>();
+        kinds.forEach((kind, groups) -> notices.add(kind.notice(Texts.named(groups.values(), GroupComparison::text))));
+        topics.stream()
+                .filter(failures::containsKey)
+                .findFirst()
+                .ifPresent(topic -> notices.add(StatusCode.OFFSETS_UNKNOWN.of(failures.get(topic))));
+        return notices;
+    }
+
+    private static String text(List<Row> ofGroup) {
+        Row first = ofGroup.stream()
+                .min(Comparator.comparing(
+                        Row::at, Comparator.comparing(PartitionName::topic).thenComparingInt(PartitionName::partition)))
+                .orElseThrow();
+        boolean onSource = first.last() != null && first.difference() != GroupDifference.GONE;
+        return Printable.of(first.group()) + " (" + first.at().topic() + "-"
+                + first.at().partition()
+                + (first.offset() < 0 ? " without an offset" : " at " + first.offset())
+                + (onSource ? ", source " + first.last().sourceOffset() : "")
+                + (ofGroup.size() > 1 ? ", first of " + ofGroup.size() + " partitions" : "") + ")";
+    }
+
+    public void retain(Set<String> topics) {
+        differing.keySet().retainAll(topics);
+        failures.keySet().retainAll(topics);
+    }
+
+    public void forget(String topic) {
+        differing.remove(topic);
+        failures.remove(topic);
+    }
+}

@@ -1,0 +1,120 @@
+package io.kagami.mirror.sync.offsets;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.peer.LeaderCalls.Commit;
+import io.kagami.mirror.peer.LeaderCalls.CommitResult;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.status.FencedOffset;
+import io.kagami.protocol.LongNames;
+import io.kagami.protocol.Printable;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Collects offsets of many groups and commits them on the destination. Used once, on the mirror's loop only. */
+public final class OffsetCommits {
+    private static final Logger LOG = LoggerFactory.getLogger(OffsetCommits.class);
+    private static final int OFFSETS_PER_COMMIT = 500;
+    private static final int COMMITS_IN_FLIGHT = 500;
+    private static final int TEXT_BYTES_PER_COMMIT = 1 << 20;
+    private static final int TEXT_BYTES_IN_FLIGHT = 8 << 20;
+
+    /** A commit covers one topic, so that its failure affects no other. */
+    private record Target(String group, String topic) {}
+
+    private record Entry(String group, FencedOffset change, Consumer<Boolean> applied) {
+        /** Each offset's record repeats the group ID. */
+        int textBytes() {
+            return LongNames.bytes(group) + LongNames.bytes(change.original().metadata());
+        }
+    }
+
+    private final MirrorContext mirror;
+    private final PartitionLeaders leaders;
+    private final Map<Target, List<Entry>> entries = new LinkedHashMap<>();
+    private final List<SyncedOffsets.Key> refused = new ArrayList<>();
+
+    public OffsetCommits(MirrorContext mirror, PartitionLeaders leaders) {
+        this.mirror = mirror;
+        this.leaders = leaders;
+    }
+
+    /** @param applied gets false if the group or the partition changed in the meantime; not called if the commit fails */
+    public void add(String group, FencedOffset change, Consumer<Boolean> applied) {
+        entries.computeIfAbsent(new Target(group, change.partition().topic()), target -> new ArrayList<>())
+                .add(new Entry(group, change, applied));
+    }
+
+    /** @param failed gets the topic and the reason of each commit that fails */
+    public void run(BiConsumer<String, String> failed, Runnable done) {
+        List<List<Entry>> commits = entries.values().stream()
+                .flatMap(
+                        all -> Windows.split(all, OFFSETS_PER_COMMIT, TEXT_BYTES_PER_COMMIT, Entry::textBytes).stream())
+                .toList();
+        Windows.run(
+                Windows.split(commits, COMMITS_IN_FLIGHT, TEXT_BYTES_IN_FLIGHT, commit -> commit.stream()
+                        .mapToInt(Entry::textBytes)
+                        .sum()),
+                1,
+                (batch, next) -> leaders.commit(
+                        batch.stream().map(OffsetCommits::request).toList(), results -> {
+                            for (int i = 0; i < batch.size(); i++) {
+                                onResult(batch.get(i), results.get(i), failed);
+                            }
+                            next.run();
+                        }),
+                done);
+    }
+
+    /** After {@link #run}, the new offsets of the commits for which a group coordinator had no room. */
+    List<SyncedOffsets.Key> refused() {
+        return refused;
+    }
+
+    private static Commit request(List<Entry> commit) {
+        return new Commit(
+                commit.get(0).group(), commit.stream().map(Entry::change).toList());
+    }
+
+    private void onResult(List<Entry> commit, CommitResult result, BiConsumer<String, String> failed) {
+        if (result.error() == null) {
+            mirror.meters().groupOffsets(result.applied().size());
+            commit.forEach(entry ->
+                    report(entry, result.applied().contains(entry.change().at())));
+        } else {
+            Entry first = commit.get(0);
+            commit.stream()
+                    .map(Entry::change)
+                    .filter(change -> result.noRoom()
+                            && change.expected() < 0
+                            && !result.applied().contains(change.at()))
+                    .map(FencedOffset::partition)
+                    .forEach(id -> refused.add(new SyncedOffsets.Key(first.group(), id.topicId(), id.partition())));
+            failed.accept(
+                    first.change().partition().topic(),
+                    "the offsets of group " + Printable.of(first.group())
+                            + " could not be committed on the destination: " + result.error());
+        }
+    }
+
+    private void report(Entry entry, boolean applied) {
+        if (applied && entry.change().offset() < entry.change().expected()) {
+            LOG.atInfo()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("group", Printable.logValue(entry.group()))
+                    .addKeyValue("topic", entry.change().partition().topic())
+                    .addKeyValue("partition", entry.change().partition().partition())
+                    .addKeyValue("from", entry.change().expected())
+                    .addKeyValue("to", entry.change().offset())
+                    .log("Rewound a committed offset");
+        }
+        entry.applied().accept(applied);
+    }
+}

@@ -1,0 +1,87 @@
+package io.kagami.mirror.sync.offsets;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalGroups.Arrival;
+import io.kagami.mirror.ports.SyncedOffsets;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import org.apache.kafka.common.Uuid;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stores which offsets the write-back may have left on the source, so that the next coordinator can tell them from somebody else's.
+ * The synced offsets cannot show that, because they follow any commit. Used on the mirror's loop only.
+ */
+public record WriteBackMarks(MirrorContext mirror, SyncedGroups synced) {
+    private static final Logger LOG = LoggerFactory.getLogger(WriteBackMarks.class);
+
+    /** The low 32 bits of the source's offset before and after a commit. They share one row, so that they change atomically. */
+    public record Mark(long bits) {
+        public static Mark of(long before, long after) {
+            return new Mark((before << Integer.SIZE) | Integer.toUnsignedLong((int) after));
+        }
+
+        public boolean matches(long offset) {
+            return (int) offset == (int) bits || (int) offset == (int) (bits >> Integer.SIZE);
+        }
+    }
+
+    public Optional<Mark> get(SyncedOffsets.Key offset) {
+        return mirror.synced().last(mirror.name(), offset.writeBack()).stream()
+                .mapToObj(Mark::new)
+                .findAny();
+    }
+
+    public CompletableFuture<Void> store(Map<SyncedOffsets.Key, Mark> marks) {
+        Map<SyncedOffsets.Key, Long> rows = new HashMap<>();
+        marks.forEach((offset, mark) -> rows.put(offset.writeBack(), mark.bits()));
+        return Stages.of(stored -> synced.put(rows, stored::completeExceptionally, () -> stored.complete(null)));
+    }
+
+    /** The groups start at the offsets that were just synced. That also outdates the marks of their earlier subscriptions. */
+    public CompletableFuture<Void> reset(List<String> groups, Map<String, Arrival> arrivals, Set<String> forwarded) {
+        Map<SyncedOffsets.Key, Mark> marks = new HashMap<>();
+        for (LocalTopic topic : topics(forwarded)) {
+            for (String group : groups) {
+                for (int partition = 0; partition < topic.partitions(); partition++) {
+                    SyncedOffsets.Key key = new SyncedOffsets.Key(group, topic.topicId(), partition);
+                    if (arrivals.get(group).topics().contains(topic.name()) || get(key).isPresent()) {
+                        long offset =
+                                synced.isAbsent(key) ? -1 : synced.get(key).sourceOffset();
+                        marks.put(key, Mark.of(offset, offset));
+                    }
+                }
+            }
+        }
+        return store(marks);
+    }
+
+    /** Deletes the marks of all other topics. */
+    public void retain(Set<String> forwarded) {
+        Set<Uuid> ids = topics(forwarded).stream().map(LocalTopic::topicId).collect(Collectors.toSet());
+        synced.remove(
+                mirror.synced().groupKeys(mirror.name()).stream()
+                        .filter(key -> key.isWriteBack() && !ids.contains(key.topicId()))
+                        .toList(),
+                failure -> LOG.atInfo()
+                        .addKeyValue("mirror", mirror.name())
+                        .addKeyValue("reason", Texts.reason(failure))
+                        .log("Cannot delete the marks of written-back offsets; the next coordinator retries"),
+                () -> {});
+    }
+
+    private List<LocalTopic> topics(Set<String> names) {
+        return names.stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .toList();
+    }
+}

@@ -1,0 +1,2 @@
+/** Schedules the rounds of a sync. */
+package io.kagami.mirror.sync.timer;

@@ -1,0 +1,116 @@
+package io.kagami.mirror.sync.covered;
+
+import static io.kagami.mirror.Ports.port;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.LeaderContext;
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.config.EngineOptions;
+import io.kagami.mirror.config.MirrorConfig;
+import io.kagami.mirror.config.Settings;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.loop.MirrorExecutor;
+import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.BrokerPorts;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.ports.LocalConfigs;
+import io.kagami.mirror.ports.LocalGroups;
+import io.kagami.mirror.ports.LocalGroups.Committed;
+import io.kagami.mirror.ports.LocalGroups.Standing;
+import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.sync.offsets.SyncedGroups;
+import java.util.ArrayDeque;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class GroupComparisonTest {
+    private static final LocalTopic TOPIC = new LocalTopic(
+            "t",
+            new Uuid(1, 1),
+            1,
+            new TopicRole.Stopping(new TopicRole.Stop("m", false, false, false, Set.of())),
+            Uuid.ZERO_UUID,
+            0,
+            -1,
+            0);
+
+    private final Queue<Runnable> tasks = new ArrayDeque<>();
+    private Supplier<Map<String, Standing>> standings;
+
+    private ReceiptOffsets receiptOffsets() {
+        MirrorContext mirror = new LeaderContext(
+                "m",
+                new Settings(MirrorConfig.parse(Map.of("bootstrap.servers", "a:1")), EngineOptions.DEFAULT),
+                port(
+                        MirrorExecutor.class,
+                        Map.of(
+                                "post",
+                                arguments -> tasks.add((Runnable) arguments[0]),
+                                "nowMs",
+                                arguments -> 0L,
+                                "elapsedMs",
+                                arguments -> 0L)),
+                new BrokerPorts(
+                        null,
+                        port(
+                                LocalCluster.class,
+                                Map.of(
+                                        "configs",
+                                        arguments -> port(LocalConfigs.class, "overrides", topic -> Map.of()),
+                                        "topic",
+                                        arguments -> Optional.empty())),
+                        null,
+                        null,
+                        port(LocalGroups.class, "standings", arguments -> completedFuture(standings.get())),
+                        port(SyncedOffsets.class, "last", arguments -> OptionalLong.empty()),
+                        null,
+                        null,
+                        null,
+                        null),
+                null);
+        PartitionLeaders leaders = new PartitionLeaders(mirror, null);
+        SyncedGroups synced = new SyncedGroups(mirror);
+        CoveredOffsets covered = new CoveredOffsets(mirror, synced, new CoveredStore(mirror), null, () -> 0);
+        return new ReceiptOffsets(new GroupComparison(mirror, leaders, synced, covered)::compare, tasks::add);
+    }
+
+    private List<GroupComparison.Row> read(ReceiptOffsets offsets) {
+        CompletableFuture<List<GroupComparison.Row>> rows = new CompletableFuture<>();
+        offsets.read(TOPIC, rows::complete);
+        while (!tasks.isEmpty()) {
+            tasks.remove().run();
+        }
+        assertThat(rows).isCompleted();
+        return rows.join();
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aComparisonThatThrowsHoldsUpNoReceipt(boolean inALaterTask) {
+        ReceiptOffsets offsets = receiptOffsets();
+        standings = () -> {
+            if (inALaterTask) {
+                return Collections.singletonMap("billing", null);
+            }
+            throw new IllegalStateException("a bug");
+        };
+        assertThat(read(offsets)).isEmpty();
+
+        standings = () ->
+                Map.of("billing", new Standing(Set.of(), Map.of(new PartitionName("t", 0), new Committed(5, -1, ""))));
+        assertThat(read(offsets)).extracting(GroupComparison.Row::offset).containsExactly(5L);
+    }
+}
