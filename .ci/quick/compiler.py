@@ -1,4 +1,6 @@
 """Incremental compilation into MODULE/target/quick. The state holds no times or absolute paths, so it can be copied."""
+import contextlib
+import fcntl
 import functools
 import os
 import pickle
@@ -73,6 +75,12 @@ def files(directory, pattern="*"):
     return {str(path.relative_to(directory)): path for path in sorted(directory.rglob(pattern)) if path.is_file()}
 
 
+def find_classes(pattern, kind):
+    """Returns the module and the qualified name of each class whose name ends with the pattern."""
+    return [(module, file.removesuffix(".java").replace("/", ".")) for module in maven.modules()
+            for file in files(module / "src" / kind / "java", pattern.replace(".", "/") + ".java")]
+
+
 def copy_resources(module, kind, output):
     wanted = {name: path.read_bytes() for name, path in files(module / "src" / kind / "resources").items()}
     for name, path in files(module / "src" / kind / "versioned").items():
@@ -82,6 +90,24 @@ def copy_resources(module, kind, output):
             (output / name).parent.mkdir(parents=True, exist_ok=True)
             (output / name).write_bytes(content)
     return set(wanted)
+
+
+@contextlib.contextmanager
+def locked():
+    """Keeps other runs from compiling."""
+    Path(OUTPUT).mkdir(parents=True, exist_ok=True)
+    with open(Path(OUTPUT, "lock"), "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        yield
+
+
+def build_all(wanted):
+    """Builds these pairs of module and kind, and all that they depend on."""
+    needed = wanted | {(each, "main") for module, _ in wanted for each in [module, *maven.upstream(module)]}
+    for module in maven.modules():
+        for kind in ("main", "test"):
+            if (module, kind) in needed:
+                build(module, kind)
 
 
 def build(module, kind):

@@ -66,6 +66,11 @@ def digest(*parts):
     return hashlib.sha256("\0".join(parts).encode()).hexdigest()
 
 
+def list_dependencies(*arguments):
+    if subprocess.call(["mvn", "-B", "-q", "-DoutputAbsoluteArtifactFilename", f"-DoutputFile={OUTPUT}/dependencies", *arguments, "dependency:list"]):
+        sys.exit(1)
+
+
 def resolve():
     """Has Maven list the dependencies, unless the poms are unchanged and the jars are still there."""
     projects = [*modules(), TOOLS]
@@ -75,12 +80,10 @@ def resolve():
             (each / OUTPUT / "dependencies").exists() and all(map(Path.exists, jars(each))) for each in projects):
         return
     print("Resolving dependencies", file=sys.stderr)
-    command = ["mvn", "-B", "-q", "-DoutputAbsoluteArtifactFilename", f"-DoutputFile={OUTPUT}/dependencies"]
     # Maven resolves a module of the same build only after its compile phase.
     skipped = ["compile", "-Dmaven.main.skip", "-Dmaven.resources.skip", "-Denforcer.skip", "-Dmaven.buildNumber.skip", "-pl", "!:format-check"]
-    for arguments in (skipped, ["-f", TOOLS]):
-        if subprocess.call([*command, *arguments, "dependency:list"]):
-            sys.exit(1)
+    list_dependencies(*skipped)
+    list_dependencies("-f", TOOLS)
     stamp.write_text(key)
 
 
