@@ -70,6 +70,12 @@ public interface PushCalls {
     /** Searches the range for the offset from which the logs differ, and changes nothing. Requires format version 9. */
     CompletionStage<TailStart> locateTail(MirrorPartition partition, TailRange range);
 
+    /** @param value 0 if no batch ends at the offset */
+    record BatchHash(int value) {}
+
+    /** Hashes the source's batch whose last offset this is. Requires format version 9. */
+    CompletionStage<BatchHash> hashBatch(MirrorPartition partition, Uuid sourceTopicId, long lastOffset);
+
     /** Compares the ends of both logs, and changes nothing. */
     CompletionStage<Survey> survey(MirrorPartition partition, Target target);
 

@@ -21,8 +21,11 @@ record EarlierSalvage(PushContext context, LogComparer.Pair pair, long stopId) {
 
     /** The mark of a file that ends with this batch. */
     long mark(BatchView last) {
-        return TailRange.mark(
-                stopId, 31 * pair.targetTopicId().hashCode() + last.bytes().hashCode());
+        return mark(last.bytes().hashCode());
+    }
+
+    private long mark(int batchHash) {
+        return TailRange.mark(stopId, 31 * pair.targetTopicId().hashCode() + batchHash);
     }
 
     /** @param to must not exceed the other log's last stable offset */
@@ -52,7 +55,7 @@ record EarlierSalvage(PushContext context, LogComparer.Pair pair, long stopId) {
 
     private CompletableFuture<Optional<LedgerEntry>> confirm(LedgerEntry entry) {
         return context.comparer()
-                .hasBatch(pair, entry.lastOffset(), batch -> mark(batch) == entry.mark())
-                .thenApply(same -> same ? Optional.of(entry) : Optional.empty());
+                .hashBatch(pair.id(), pair.targetTopicId(), entry.lastOffset())
+                .thenApply(hash -> mark(hash) == entry.mark() ? Optional.of(entry) : Optional.empty());
     }
 }

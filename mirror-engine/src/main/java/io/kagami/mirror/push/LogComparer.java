@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 
 /** Fetches ranges of the target's logs, and compares them with this cluster's on a reader thread. Used on the mirror's loop only. */
@@ -94,24 +93,26 @@ final class LogComparer {
         }));
     }
 
-    /** Whether the target has a batch that ends at this offset and passes the test, which runs on a reader thread. */
-    CompletableFuture<Boolean> hasBatch(Pair pair, long lastOffset, Predicate<BatchView> test) {
-        SourceKey key =
-                new SourceKey(pair.id().topic(), pair.targetTopicId(), pair.id().partition());
-        return steps.run(() -> hasBatch(key, lastOffset, test));
+    /** The hash of the target's batch that ends at this offset, or 0 if there is none. */
+    CompletableFuture<Integer> hashBatch(MirrorPartition id, Uuid targetTopicId, long lastOffset) {
+        SourceKey key = new SourceKey(id.topic(), targetTopicId, id.partition());
+        return steps.run(() -> hashBatch(key, lastOffset));
     }
 
-    private CompletableFuture<Boolean> hasBatch(SourceKey key, long lastOffset, Predicate<BatchView> test) {
+    private CompletableFuture<Integer> hashBatch(SourceKey key, long lastOffset) {
         return fetch(key, lastOffset, FETCH_BYTES_MIN).thenCompose(fetched -> {
             if (fetched.throttleMs() > 0) {
                 return context.flow()
                         .delay(Math.min(QUOTA_PAUSE_MAX_MS, fetched.throttleMs()))
-                        .thenCompose(later -> hasBatch(key, lastOffset, test));
+                        .thenCompose(later -> hashBatch(key, lastOffset));
             }
             return CompletableFuture.supplyAsync(
                             () -> Batches.of(fetched.batches(), next -> fetched.aborted(), lastOffset).all().stream()
                                     .map(Batches.Batch::view)
-                                    .anyMatch(batch -> batch.lastOffset() == lastOffset && test.test(batch)),
+                                    .filter(batch -> batch.lastOffset() == lastOffset)
+                                    .map(batch -> batch.bytes().hashCode())
+                                    .findAny()
+                                    .orElse(0),
                             context.mirror().pushes().readers())
                     .whenComplete((found, failure) -> fetched.close());
         });

@@ -36,6 +36,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** The entry point of this package: runs the pushed partitions that this node leads for one mirror. Used on the mirror's loop only. */
@@ -183,6 +184,14 @@ public final class PushLeader implements PushCalls {
     @Override
     public CompletionStage<PushCalls.TailStart> locateTail(MirrorPartition partition, PushCalls.TailRange range) {
         return new TailLocator(context, partition, range).locate();
+    }
+
+    @Override
+    public CompletionStage<PushCalls.BatchHash> hashBatch(
+            MirrorPartition partition, Uuid sourceTopicId, long lastOffset) {
+        return context.comparer()
+                .hashBatch(partition, sourceTopicId, lastOffset)
+                .thenApply(PushCalls.BatchHash::new);
     }
 
     @Override

@@ -308,6 +308,24 @@ class SourceTailTest {
     }
 
     @Test
+    void savedOffsetsThatAreUsedAgainWithinOneEpochAreSavedAgain() {
+        simulate(1, () -> {
+            mirror();
+            failOver();
+            for (int file = 0; file < 2; file++) {
+                write(0, 2);
+                ok(world.operator.salvage("t0"));
+            }
+            assertTail(0);
+            log(0).crash(2);
+            write(0, 3);
+            ok(world.operator.salvage("t0"));
+            assertThat(saved(0)).containsExactly(5L, 6L, 7L, 8L, 7L, 8L, 9L);
+            assertTail(0);
+        });
+    }
+
+    @Test
     void aDivergenceOverSeveralEpochsIsCountedFromItsStart() {
         simulate(1, () -> {
             SourceLog other = log(0).copy();

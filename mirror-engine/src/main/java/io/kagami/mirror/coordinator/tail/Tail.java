@@ -16,6 +16,7 @@ import org.apache.kafka.common.Uuid;
  *     aborted a transaction, which the source can still commit.
  * @param epoch a leader epoch in which the source's log reached the common and the saved offset, or -1
  * @param endOffset the source's last known high watermark
+ * @param savedHash of the source's batch that ended at {@code savedOffset}, or 0
  */
 record Tail(
         long stopId,
@@ -25,8 +26,9 @@ record Tail(
         long matchedOffset,
         long savedOffset,
         int epoch,
-        long endOffset) {
-    private static final int BYTES = 8 * Long.BYTES + Integer.BYTES;
+        long endOffset,
+        int savedHash) {
+    private static final int BYTES = 8 * Long.BYTES + 2 * Integer.BYTES;
 
     static Tail afterStop(long stopId, long pushId, Uuid sourceTopicId, PartitionReceipt stop, int epoch) {
         long end = stop.lastMirroredOffset();
@@ -34,12 +36,12 @@ record Tail(
                 .mapToLong(Receipt.AbortedTransaction::firstOffset)
                 .filter(offset -> offset >= 0)
                 .reduce(end, Math::min);
-        return new Tail(stopId, pushId, sourceTopicId, end, 0, first, epoch, end);
+        return new Tail(stopId, pushId, sourceTopicId, end, 0, first, epoch, end, 0);
     }
 
     /** For a partition that was pushed up to the offset, or of which nothing was copied. */
     static Tail from(long stopId, long pushId, Uuid sourceTopicId, long offset) {
-        return new Tail(stopId, pushId, sourceTopicId, offset, 0, offset, -1, offset);
+        return new Tail(stopId, pushId, sourceTopicId, offset, 0, offset, -1, offset, 0);
     }
 
     long equalOffset() {
@@ -61,7 +63,15 @@ record Tail(
         long saved = Math.max(startOffset, Math.min(savedOffset, kept));
         long matched = kept < commonOffset ? 0 : Math.min(matchedOffset, highWatermark);
         return new Tail(
-                stopId, pushId, sourceTopicId, Math.min(commonOffset, kept), matched, saved, epoch, highWatermark);
+                stopId,
+                pushId,
+                sourceTopicId,
+                Math.min(commonOffset, kept),
+                matched,
+                saved,
+                epoch,
+                highWatermark,
+                hashAt(saved));
     }
 
     /** Applies a comparison of records. If equal records were replaced, so were the saved ones that followed them. */
@@ -69,10 +79,27 @@ record Tail(
         long saved = offset < equalOffset() ? Math.min(savedOffset, offset) : savedOffset;
         long matched = offset > commonOffset ? offset : 0;
         return new Tail(
-                stopId, pushId, sourceTopicId, Math.min(commonOffset, offset), matched, saved, epoch, endOffset);
+                stopId,
+                pushId,
+                sourceTopicId,
+                Math.min(commonOffset, offset),
+                matched,
+                saved,
+                epoch,
+                endOffset,
+                hashAt(saved));
     }
 
-    Tail savedTo(long offset, int leaderEpoch) {
+    private int hashAt(long saved) {
+        return saved == savedOffset ? savedHash : 0;
+    }
+
+    /** The source has replaced saved records, from an unknown offset. The next salvage skips the files that it can confirm. */
+    Tail withSavedReplaced() {
+        return savedTo(Math.min(savedOffset, commonOffset), epoch, 0);
+    }
+
+    Tail savedTo(long offset, int leaderEpoch, int hash) {
         return new Tail(
                 stopId,
                 pushId,
@@ -81,11 +108,12 @@ record Tail(
                 matchedOffset,
                 offset,
                 leaderEpoch,
-                Math.max(endOffset, offset));
+                Math.max(endOffset, offset),
+                hash);
     }
 
     Tail deletedOnSource() {
-        return new Tail(stopId, pushId, sourceTopicId, commonOffset, matchedOffset, savedOffset, epoch, 0);
+        return new Tail(stopId, pushId, sourceTopicId, commonOffset, matchedOffset, savedOffset, epoch, 0, savedHash);
     }
 
     ByteBuffer encode() {
@@ -99,6 +127,7 @@ record Tail(
                 .putLong(savedOffset)
                 .putInt(epoch)
                 .putLong(endOffset)
+                .putInt(savedHash)
                 .flip();
     }
 
@@ -111,6 +140,7 @@ record Tail(
                 row.getLong(),
                 row.getLong(),
                 row.getInt(),
-                row.getLong());
+                row.getLong(),
+                row.getInt());
     }
 }

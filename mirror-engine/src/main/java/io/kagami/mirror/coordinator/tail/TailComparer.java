@@ -10,7 +10,6 @@ import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.peer.MirrorPeers;
 import io.kagami.mirror.peer.PushCalls;
 import io.kagami.mirror.peer.PushCalls.TailRange;
-import io.kagami.mirror.peer.PushCalls.TailStart;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -114,11 +113,12 @@ final class TailComparer {
 
     private CompletableFuture<Reading> locate(Reading reading, boolean forSalvage) {
         long timeoutMs = forSalvage ? SALVAGE_TIMEOUT_MS : WATCH_TIMEOUT_MS;
-        Supplier<CompletableFuture<TailStart>> call = () -> completedFuture(reading.id())
-                .thenCompose(id -> flow.on(leader(id, timeoutMs).locateTail(id, reading.searched())));
-        return (forSalvage ? flow.retry(RETRY_MS, call) : call.get()).handle((start, failure) -> {
+        Supplier<CompletableFuture<Tail>> call = () -> completedFuture(reading.id())
+                .thenCompose(id -> flow.on(leader(id, timeoutMs).locateTail(id, reading.searched())))
+                .thenCompose(start -> checkSaved(reading, reading.tail().beginningAt(start.offset()), timeoutMs));
+        return (forSalvage ? flow.retry(RETRY_MS, call) : call.get()).handle((tail, failure) -> {
             Reading result = failure == null
-                    ? reading.with(reading.tail().beginningAt(start.offset()), null)
+                    ? reading.with(tail, null)
                     : reading.with(reading.tail(), Texts.reason(Causes.of(failure)));
             attempts.put(
                     reading.id(),
@@ -128,5 +128,19 @@ final class TailComparer {
                             mirror.executor().elapsedMs()));
             return result;
         });
+    }
+
+    /** This cluster's log cannot show that records were replaced which it has only in salvage files. Compaction changes batches too. */
+    private CompletableFuture<Tail> checkSaved(Reading reading, Tail tail, long timeoutMs) {
+        if (tail.savedHash() == 0 || tail.savedOffset() <= reading.startOffset()) {
+            return completedFuture(tail);
+        } else if (tail.savedOffset() > reading.stableOffset()) {
+            return completedFuture(tail.withSavedReplaced());
+        } else if (mirror.compacted(reading.key().topic())) {
+            return completedFuture(tail);
+        }
+        return flow.on(leader(reading.id(), timeoutMs)
+                        .hashBatch(reading.id(), tail.sourceTopicId(), tail.savedOffset() - 1))
+                .thenApply(hash -> hash.value() == tail.savedHash() ? tail : tail.withSavedReplaced());
     }
 }
