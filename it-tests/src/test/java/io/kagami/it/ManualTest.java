@@ -89,7 +89,7 @@ class ManualTest {
                 .map(file -> COMMENT_LINE.matcher(Checkout.read(file)).replaceAll(""))
                 .map(source -> CONCATENATION.matcher(source).replaceAll(""))
                 .collect(Collectors.joining("\n"));
-        List<String> fragments = Stream.of("docs/operate/troubleshoot.md", "docs/mirror/failover-runbook.md")
+        List<String> fragments = Stream.of("docs/operate/troubleshoot.md", "docs/mirror/failover-problems.md")
                 .map(page -> prose(Checkout.root().resolve(page)))
                 .flatMap(page -> Stream.concat(matches(FIRST_CELL, page).stream(), messagesBesideCodes(page)))
                 .flatMap(cell -> matches(CODE_SPAN, cell).stream())

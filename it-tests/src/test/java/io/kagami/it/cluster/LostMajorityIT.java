@@ -45,7 +45,8 @@ import org.junit.jupiter.api.Test;
 /** Follows the guide to a lost majority on three secured nodes. The application has a SCRAM credential and only the ACLs that the mirror syncs. */
 @FullTier
 class LostMajorityIT {
-    private static final String GUIDE = "docs/mirror/failover-runbook.md";
+    private static final List<String> GUIDES =
+            List.of("docs/mirror/failover-runbook.md", "docs/mirror/failover-problems.md");
     private static final String RECOVER = "kagami storage recover --config kagami.properties";
     private static final String ORDERS = "orders";
     private static final String INVOICES = "invoices";
@@ -245,7 +246,7 @@ class LostMajorityIT {
 
     /** Runs a line of the guide on node 1. */
     private Cli.Result step(String line) throws IOException {
-        assertThat(new Guide(GUIDE).commands()).contains(line);
+        assertThat(GUIDES).flatMap(page -> new Guide(page).commands()).contains(line);
         String command = line.substring("kagami ".length());
         return line.startsWith(RECOVER)
                 ? Cli.kagami(command.replace(

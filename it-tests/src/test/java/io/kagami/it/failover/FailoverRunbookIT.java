@@ -47,6 +47,7 @@ import org.junit.jupiter.api.Test;
 @FullTier
 class FailoverRunbookIT {
     private static final Guide RUNBOOK = new Guide("docs/mirror/failover-runbook.md");
+    private static final Guide PROBLEMS = new Guide("docs/mirror/failover-problems.md");
     private static final List<String> TOPICS = List.of("orders", "logs");
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final String SCRAM = "SCRAM-SHA-512";
@@ -76,14 +77,14 @@ class FailoverRunbookIT {
                 .contains("Warning: orders-0: the mirror's offset sync");
         follow("4. Fail over");
         assertThat(follow("5. Read the receipt")).contains(TOPICS).contains("RECORDS-BEHIND");
-        follow("A client is denied");
+        follow(PROBLEMS, "A client is denied");
         writeAsApplication();
         assertThat(committedOffset()).isEqualTo(1);
         assertThat(follow("6. Move the applications")).contains("billing").doesNotContain("Warning:");
         assertThat(committedOffset()).isZero();
         assertThat(nodes.partitions("refunds")).hasSize(6);
 
-        follow("A disk is full");
+        follow(PROBLEMS, "A disk is full");
         nodes.awaitInSync();
 
         prod.process().resume(1);
@@ -95,7 +96,7 @@ class FailoverRunbookIT {
         prod.process().kill(1);
         setBrokerConfig("", "min.insync.replicas", "3");
         nodes.node(3).sigterm();
-        follow("A node is down");
+        follow(PROBLEMS, "A node is down");
         follow("4. Fail over");
         writeAsApplication();
     }
@@ -168,7 +169,11 @@ class FailoverRunbookIT {
 
     /** Runs the commands of a section, each in a new shell with the variables that step 1 exports, and returns what they printed. */
     private String follow(String section) {
-        return run(RUNBOOK.code(section, "sh").toArray(String[]::new));
+        return follow(RUNBOOK, section);
+    }
+
+    private String follow(Guide page, String section) {
+        return run(page.code(section, "sh").toArray(String[]::new));
     }
 
     private String run(String... commands) {
