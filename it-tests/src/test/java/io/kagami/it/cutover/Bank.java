@@ -1,6 +1,8 @@
 package io.kagami.it.cutover;
 
 import static io.kagami.it.cutover.MigrationHistory.PATIENCE;
+import static io.kagami.it.cutover.SourceAccess.APPLICATION_USER;
+import static io.kagami.it.cutover.SourceAccess.MIRROR_USER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.cli.demo.KafkaJars;
@@ -219,5 +221,17 @@ final class Bank implements AutoCloseable {
             process.close();
             process = null;
         }
+    }
+
+    /** The mirror's principal already has Describe on the cluster. */
+    static void grantAcls(Clusters clusters) {
+        clusters.allow(MIRROR_USER, "TOPIC bank*", "READ", "DESCRIBE_CONFIGS");
+        clusters.allow(MIRROR_USER, "GROUP bank*", "DESCRIBE", "DESCRIBE_CONFIGS");
+        clusters.allow(MIRROR_USER, "TOPIC __consumer_offsets", "READ");
+        clusters.allow(MIRROR_USER, "TOPIC __transaction_state", "READ");
+        clusters.allow(APPLICATION_USER, "TOPIC bank*", "READ", "WRITE", "DESCRIBE_CONFIGS", "CREATE", "DELETE");
+        clusters.allow(APPLICATION_USER, "GROUP bank*", "READ");
+        clusters.allow(APPLICATION_USER, "TRANSACTIONAL_ID bank*", "WRITE");
+        clusters.kafka().awaitMetadata();
     }
 }

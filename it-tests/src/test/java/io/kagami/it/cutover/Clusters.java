@@ -31,8 +31,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListTopicsOptions;
+import org.apache.kafka.clients.admin.ListTransactionsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.admin.TransactionListing;
+import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 
@@ -227,5 +230,22 @@ final class Clusters implements AutoCloseable {
                 kafka.close();
             }
         }
+    }
+
+    /** Killed applications have left them, and their timeout is long. */
+    void abortOpenTransactionsOnKafka() {
+        Eventually.succeeds(PATIENCE, () -> {
+            List<String> open = Fill.get(kafka.admin()
+                            .listTransactions(
+                                    new ListTransactionsOptions().filterStates(List.of(TransactionState.ONGOING)))
+                            .all())
+                    .stream()
+                    .map(TransactionListing::transactionalId)
+                    .toList();
+            if (!open.isEmpty()) {
+                Fill.get(kafka.admin().fenceProducers(open).all());
+            }
+            assertThat(open).isEmpty();
+        });
     }
 }

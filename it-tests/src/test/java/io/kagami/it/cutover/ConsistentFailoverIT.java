@@ -2,8 +2,6 @@ package io.kagami.it.cutover;
 
 import static io.kagami.it.cutover.Clusters.MIRROR;
 import static io.kagami.it.cutover.MigrationHistory.PATIENCE;
-import static io.kagami.it.cutover.SourceAccess.APPLICATION_USER;
-import static io.kagami.it.cutover.SourceAccess.MIRROR_USER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.it.support.Announce;
@@ -31,9 +29,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.apache.kafka.clients.admin.ListTransactionsOptions;
-import org.apache.kafka.clients.admin.TransactionListing;
-import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.junit.jupiter.api.Test;
 
@@ -82,7 +77,7 @@ class ConsistentFailoverIT {
             say("starting the clusters");
             clusters.startWithoutMirror("consistent", Sources.NEWEST, SHORT_TIMEOUTS);
             mirrors = new MirrorCommands(clusters);
-            grantAcls();
+            Bank.grantAcls(clusters);
             for (int run = 1; run <= RUNS; run++) {
                 long began = System.nanoTime();
                 Disaster disaster = disasters.get((run - 1) % disasters.size());
@@ -100,18 +95,6 @@ class ConsistentFailoverIT {
         }
     }
 
-    /** The mirror's principal already has Describe on the cluster. */
-    private void grantAcls() {
-        clusters.allow(MIRROR_USER, "TOPIC bank*", "READ", "DESCRIBE_CONFIGS");
-        clusters.allow(MIRROR_USER, "GROUP bank*", "DESCRIBE", "DESCRIBE_CONFIGS");
-        clusters.allow(MIRROR_USER, "TOPIC __consumer_offsets", "READ");
-        clusters.allow(MIRROR_USER, "TOPIC __transaction_state", "READ");
-        clusters.allow(APPLICATION_USER, "TOPIC bank*", "READ", "WRITE", "DESCRIBE_CONFIGS", "CREATE", "DELETE");
-        clusters.allow(APPLICATION_USER, "GROUP bank*", "READ");
-        clusters.allow(APPLICATION_USER, "TRANSACTIONAL_ID bank*", "WRITE");
-        clusters.kafka().awaitMetadata();
-    }
-
     /** Returns the statements from before the mirror. Each has a random text, so no recomputed one equals it. */
     private List<String> startAndMirror(Bank bank) throws Exception {
         Fill.create(clusters.kafka().plaintext(), bank.topicsToCreate());
@@ -122,7 +105,7 @@ class ConsistentFailoverIT {
             SourceAccess.createMirror(operator, MIRROR, clusters.kafka(), Map.of("failover.consistent", "true"));
             operator.done(PrivateApi.START_MIRROR_TOPICS, MIRROR, String.join(",", bank.topics()));
         }
-        awaitCut();
+        mirrors.awaitCut();
         return early;
     }
 
@@ -191,10 +174,10 @@ class ConsistentFailoverIT {
 
     /** Kagami discards the applications' work, and gets what only Kafka had. */
     private void restore(Bank bank) {
-        abortOpenTransactionsOnKafka();
+        clusters.abortOpenTransactionsOnKafka();
         mirrors.run("restore", bank.topics());
         mirrors.run("verify", bank.topics());
-        awaitCut();
+        mirrors.awaitCut();
     }
 
     /** The applications continue from the restored records and offsets. One topic gets a tail on Kafka, so the push must recreate it. */
@@ -218,24 +201,6 @@ class ConsistentFailoverIT {
         Eventually.succeeds(PATIENCE, () -> assertThat(bank.books(Side.KAGAMI)).isEqualTo(onKafka));
     }
 
-    /** The killed applications have left them, and their timeout is long. */
-    private void abortOpenTransactionsOnKafka() {
-        Eventually.succeeds(PATIENCE, () -> {
-            List<String> open = Fill.get(clusters.kafka()
-                            .admin()
-                            .listTransactions(
-                                    new ListTransactionsOptions().filterStates(List.of(TransactionState.ONGOING)))
-                            .all())
-                    .stream()
-                    .map(TransactionListing::transactionalId)
-                    .toList();
-            if (!open.isEmpty()) {
-                Fill.get(clusters.kafka().admin().fenceProducers(open).all());
-            }
-            assertThat(open).isEmpty();
-        });
-    }
-
     private void removeMirrorAndTopics(Bank bank) {
         try (Operator operator = clusters.operator()) {
             operator.done(PrivateApi.STOP_MIRROR_TOPICS, MIRROR, String.join(",", bank.topics()), "force");
@@ -244,11 +209,6 @@ class ConsistentFailoverIT {
         for (Side side : Side.values()) {
             Fill.get(clusters.admin(side).deleteTopics(bank.topics()).all());
         }
-    }
-
-    private void awaitCut() {
-        mirrors.await(mirror -> assertThat(mirror.health().cut())
-                .matches(cut -> cut.isProven() && cut.notes().isEmpty()));
     }
 
     private void assertReceiptsHaveCut(Bank bank, int node) {

@@ -127,4 +127,9 @@ final class MirrorCommands {
                 .findFirst()
                 .orElseThrow(() -> new AssertionError(partition + " is not described"));
     }
+
+    void awaitCut() {
+        await(mirror -> assertThat(mirror.health().cut())
+                .matches(cut -> cut.isProven() && cut.notes().isEmpty()));
+    }
 }
