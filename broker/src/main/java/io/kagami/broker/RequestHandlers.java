@@ -166,8 +166,8 @@ final class RequestHandlers {
 
         MirrorCredentials credentials = config.mirrorSecurity().credentials(new ClusterMembership(cluster));
         storage.files().addKeyFile(credentials, cluster, config.metadataDir());
-        ConfigAdmission admission =
-                new ConfigAdmission(credentials, () -> cluster.image().brokers().supports(Feature.FORMAT_8));
+        ConfigAdmission admission = new ConfigAdmission(
+                credentials, feature -> cluster.image().brokers().supports(feature));
         ShardContext shards =
                 new ShardContext(cluster, partitions, calls, node.clocks().wall());
         MetadataOptions metadataOptions = metadataOptions();

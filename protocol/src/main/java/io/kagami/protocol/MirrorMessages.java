@@ -10,6 +10,7 @@ import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.NodeScrub;
 import io.kagami.protocol.status.NodeVersion;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StoredFailover;
 import io.kagami.protocol.status.SyncNotes;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -141,6 +142,7 @@ public final class MirrorMessages {
      * @param maxLagMs the lag that a check accepts, or null
      * @param offsetGap the offsets that a failover skips, or null for an estimate. It needs the option {@code offset-gap}, which an earlier release refuses.
      * @param latestOffsets stands for the option {@code latest-offsets}, which earlier releases would refuse although they do what it asks
+     * @param overrides the options {@code covered-offsets} and {@code no-offset-gap}, of which the same is true
      */
     public record MirrorTopicsRequest(
             String mirror,
@@ -151,7 +153,8 @@ public final class MirrorMessages {
             @Tag(1) Long timeoutMs,
             @Tag(2) Long maxLagMs,
             @Tag(3) Long offsetGap,
-            @Tag(4) boolean latestOffsets)
+            @Tag(4) boolean latestOffsets,
+            @Tag(5) List<String> overrides)
             implements MirrorRequest {
         /** Begins the option that carries {@code timeoutMs} to and from releases without that field. */
         public static final String TIMEOUT_OPTION = "timeout-ms=";
@@ -177,26 +180,73 @@ public final class MirrorMessages {
             this(mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, null, false);
         }
 
+        public MirrorTopicsRequest(
+                String mirror,
+                List<String> topics,
+                List<String> exclude,
+                List<String> options,
+                String operationId,
+                Long timeoutMs,
+                Long maxLagMs,
+                Long offsetGap,
+                boolean latestOffsets) {
+            this(
+                    mirror,
+                    topics,
+                    exclude,
+                    options,
+                    operationId,
+                    timeoutMs,
+                    maxLagMs,
+                    offsetGap,
+                    latestOffsets,
+                    List.of());
+        }
+
+        public MirrorTopicsRequest withOverrides(List<String> others) {
+            return new MirrorTopicsRequest(
+                    mirror,
+                    topics,
+                    exclude,
+                    options,
+                    operationId,
+                    timeoutMs,
+                    maxLagMs,
+                    offsetGap,
+                    latestOffsets,
+                    others);
+        }
+
         public MirrorTopicsRequest withOffsetGap(Long offsets) {
             return new MirrorTopicsRequest(
-                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsets, latestOffsets);
+                    mirror,
+                    topics,
+                    exclude,
+                    options,
+                    operationId,
+                    timeoutMs,
+                    maxLagMs,
+                    offsets,
+                    latestOffsets,
+                    overrides);
         }
 
         public MirrorTopicsRequest withLatestOffsets(boolean latest) {
             return new MirrorTopicsRequest(
-                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsetGap, latest);
+                    mirror, topics, exclude, options, operationId, timeoutMs, maxLagMs, offsetGap, latest, overrides);
         }
 
-        /** Includes the option that has a field of its own. */
+        /** Includes the options that have fields of their own. */
         public List<String> allOptions() {
             List<String> all = new ArrayList<>(options);
+            all.addAll(overrides);
             if (latestOffsets) {
                 all.add("latest-offsets");
             }
             return all;
         }
 
-        /** Moves the numbers among the options to their fields, and {@code latestOffsets} to the options. */
+        /** Moves the numbers among the options to their fields, and {@code latestOffsets} and {@code overrides} to the options. */
         public MirrorTopicsRequest normalized() {
             List<String> flags = allOptions();
             return new MirrorTopicsRequest(
@@ -633,6 +683,7 @@ public final class MirrorMessages {
      * @param lagMs the largest of the checked partitions, or -1 if one is unknown
      * @param offsetsAgeMs since the group offsets were last synced; -1 if that is unknown, null if the mirror syncs none
      * @param cut null if the mirror keeps none
+     * @param failover null if the mirror stores none
      */
     public record CheckClusterMirrorResponse(
             short errorCode,
@@ -642,8 +693,21 @@ public final class MirrorMessages {
             long lagMs,
             List<MirrorFinding> findings,
             @Tag(0) Long offsetsAgeMs,
-            @Tag(1) CutStatus cut)
+            @Tag(1) CutStatus cut,
+            @Tag(2) StoredFailover failover)
             implements ResponseBody {
+        public CheckClusterMirrorResponse(
+                short errorCode,
+                String errorMessage,
+                int topics,
+                int partitions,
+                long lagMs,
+                List<MirrorFinding> findings,
+                Long offsetsAgeMs,
+                CutStatus cut) {
+            this(errorCode, errorMessage, topics, partitions, lagMs, findings, offsetsAgeMs, cut, null);
+        }
+
         public CheckClusterMirrorResponse(
                 short errorCode,
                 String errorMessage,
@@ -657,7 +721,7 @@ public final class MirrorMessages {
 
         public CheckClusterMirrorResponse with(String otherMessage, List<MirrorFinding> otherFindings) {
             return new CheckClusterMirrorResponse(
-                    errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs, cut);
+                    errorCode, otherMessage, topics, partitions, lagMs, otherFindings, offsetsAgeMs, cut, failover);
         }
     }
 

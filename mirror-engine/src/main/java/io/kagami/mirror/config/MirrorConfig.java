@@ -4,6 +4,7 @@ import io.kagami.mirror.core.ByteRate;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.fetch.FetchPlan;
 import io.kagami.mirror.core.start.StartPosition;
+import io.kagami.mirror.core.stop.FailoverChoice;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.security.SecurityKeys;
@@ -27,7 +28,8 @@ import org.apache.kafka.common.protocol.Errors;
  * @param bytesPerSecond {@code throttle.rate}, or {@link ByteRate#UNLIMITED}
  * @param syncs of groups and configs
  * @param salvage keep the bytes of records that are cut
- * @param keepsCut {@code failover.consistent}
+ * @param failover {@code failover.mode} and {@code failover.offset.gap}
+ * @param keepsCut {@code failover.consistent} is true, or {@code failover.mode} is {@code consistent}
  * @param cutStallMs {@code failover.consistent.stall.ms}
  * @param propertiesExclude topic overrides that are never taken from the source
  * @param filters the patterns of each filter key that is set
@@ -54,6 +56,7 @@ public record MirrorConfig(
         long bytesPerSecond,
         Syncs syncs,
         boolean salvage,
+        FailoverChoice failover,
         boolean keepsCut,
         int cutStallMs,
         TopicSelector propertiesExclude,
@@ -135,7 +138,9 @@ public record MirrorConfig(
     /** As {@link #keepsCut()}, without parsing the other keys. */
     public static boolean keepsCut(Map<String, String> configs) {
         String value = configs.get(MirrorKey.FAILOVER_CONSISTENT.key());
-        return value != null && Boolean.parseBoolean(value.trim());
+        String mode = configs.get(MirrorKey.FAILOVER_MODE.key());
+        return (value != null && Boolean.parseBoolean(value.trim()))
+                || (mode != null && FailoverChoice.Mode.parse(mode).orElse(null) == FailoverChoice.Mode.CONSISTENT);
     }
 
     public static Refused invalid(List<String> problems) {

@@ -5,6 +5,8 @@ import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.config.ConfigRules;
 import io.kagami.mirror.core.fetch.FetchPlan;
 import io.kagami.mirror.core.start.StartPosition;
+import io.kagami.mirror.core.stop.FailoverChoice;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.protocol.PatternList;
 import io.kagami.protocol.client.HostPort;
 import io.kagami.protocol.config.KeyReview;
@@ -42,6 +44,7 @@ public final class MirrorConfigReader {
                 number(MirrorKey.FETCH_PARTITION, 1024, FETCH_BYTES_MAX));
         int requestTimeoutMs = timeout(MirrorKey.REQUEST_TIMEOUT, fetch);
         List<String> excludes = patterns(MirrorKey.TOPICS_EXCLUDE);
+        FailoverChoice failover = new FailoverChoice(failoverMode(), offsetGap());
         return new MirrorConfig(
                 servers(),
                 has(MirrorKey.SOURCE_CLUSTER_ID) ? text(MirrorKey.SOURCE_CLUSTER_ID) : null,
@@ -64,7 +67,9 @@ public final class MirrorConfigReader {
                 rate(),
                 syncs(),
                 !either(MirrorKey.SALVAGE, "true", "false"),
-                either(MirrorKey.FAILOVER_CONSISTENT, "false", "true"),
+                failover,
+                either(MirrorKey.FAILOVER_CONSISTENT, "false", "true")
+                        || failover.mode() == FailoverChoice.Mode.CONSISTENT,
                 number(MirrorKey.CUT_STALL, 10_000, Integer.MAX_VALUE),
                 propertiesExclude(),
                 Collections.unmodifiableMap(filters),
@@ -88,6 +93,32 @@ public final class MirrorConfigReader {
                 either(MirrorKey.CONFIG_DESTRUCTIVE, "hold", "apply"),
                 aclRules(MirrorKey.ACLS_INCLUDE),
                 aclRules(MirrorKey.ACLS_EXCLUDE));
+    }
+
+    /** Null if it is not set. */
+    private FailoverChoice.Mode failoverMode() {
+        MirrorKey key = MirrorKey.FAILOVER_MODE;
+        Optional<FailoverChoice.Mode> mode = FailoverChoice.Mode.parse(text(key));
+        if (mode.isEmpty()) {
+            problem(key, "must be covered, latest or consistent, not \"" + text(key) + "\"");
+        }
+        return configs.containsKey(key.key()) ? mode.orElse(null) : null;
+    }
+
+    /** Null for no gap. */
+    private Long offsetGap() {
+        String value = text(MirrorKey.FAILOVER_GAP);
+        long offsets = value.matches("\\d{1,15}") ? Long.parseLong(value) : -1;
+        if (offsets >= 1 && offsets <= OffsetGap.SIZE_MAX) {
+            return offsets;
+        } else if (value.equalsIgnoreCase("auto")) {
+            return OffsetGap.AUTO;
+        } else if (!value.equalsIgnoreCase("none")) {
+            problem(
+                    MirrorKey.FAILOVER_GAP,
+                    "must be none, auto or a number from 1 to " + OffsetGap.SIZE_MAX + ", not \"" + value + "\"");
+        }
+        return null;
     }
 
     private StartPosition startPosition() {

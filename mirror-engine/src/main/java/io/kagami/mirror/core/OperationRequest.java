@@ -1,6 +1,7 @@
 package io.kagami.mirror.core;
 
 import io.kagami.protocol.MirrorOperation;
+import java.util.Set;
 
 /**
  * A start, stop, drain, restore, push or handover. A repeated request finds the operation of the first by its id.
@@ -26,6 +27,11 @@ public record OperationRequest(
 
     public OperationRequest withOffsetGap(long offsets) {
         return new OperationRequest(id, kind, selection, timeoutMs, offsets);
+    }
+
+    public OperationRequest withPermits(Set<Permit> permits) {
+        return new OperationRequest(
+                id, kind, new TopicRequest(selection.topics(), selection.exclude(), permits), timeoutMs, offsetGap);
     }
 
     public boolean isDryRun() {

@@ -37,6 +37,14 @@ public enum Permit {
     LATEST_OFFSETS("latest-offsets"),
     /** A failover skips the offsets that the source may have used. It is stored from format version 8. */
     OFFSET_GAP("offset-gap"),
+    /** A failover goes to the covered offsets, whatever mode the mirror stores. This and the next three are stored from format version 9. */
+    COVERED_OFFSETS("covered-offsets"),
+    /** A failover skips no offsets, whatever gap the mirror stores. */
+    NO_OFFSET_GAP("no-offset-gap"),
+    /** Marks a failover whose mode comes from the mirror's configs. It is not a command option. */
+    STORED_MODE("stored-mode"),
+    /** Marks a failover whose offset gap comes from the mirror's configs. It is not a command option. */
+    STORED_GAP("stored-gap"),
     /** Report what the command would do and change nothing. It is never stored. */
     DRY_RUN("dry-run");
 

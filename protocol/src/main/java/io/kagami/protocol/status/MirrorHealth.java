@@ -14,6 +14,7 @@ import java.util.stream.Stream;
  * @param losses empty unless the partitions were requested
  * @param offsetsAgeMs of the oldest group offsets of the mirrored topics; -1 if it is unknown, null if none are synced
  * @param cut null if the mirror keeps none
+ * @param failover null if the mirror stores none
  */
 public record MirrorHealth(
         Notice source,
@@ -21,9 +22,20 @@ public record MirrorHealth(
         List<Notice> held,
         @Tag(0) List<TopicLoss> losses,
         @Tag(1) Long offsetsAgeMs,
-        @Tag(2) CutStatus cut) {
+        @Tag(2) CutStatus cut,
+        @Tag(3) StoredFailover failover) {
     /** What a failover of one topic has lost, or would lose. */
     public record TopicLoss(String topic, FailoverLoss loss) {}
+
+    public MirrorHealth(
+            Notice source,
+            List<Notice> notes,
+            List<Notice> held,
+            List<TopicLoss> losses,
+            Long offsetsAgeMs,
+            CutStatus cut) {
+        this(source, notes, held, losses, offsetsAgeMs, cut, null);
+    }
 
     public MirrorHealth(
             Notice source, List<Notice> notes, List<Notice> held, List<TopicLoss> losses, Long offsetsAgeMs) {

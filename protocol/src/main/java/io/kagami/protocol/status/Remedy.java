@@ -70,12 +70,14 @@ public enum Remedy {
                     "To continue at the source's log start offset instead, run `kagami mirrors recover {mirror} --topics {topic} --truncate-local`",
                     "leaves them only in salvage files, or nowhere with salvage=false")),
     UNSUPPORTED_SOURCE("A source that changes batch boundaries between fetches cannot be mirrored"),
-    FAIL_OVER_WITHOUT_CUT("A failover without --consistent remains possible"),
-    ABANDON_CUT(
-            "To release the others without the guarantee, repeat the failover with --force and without --consistent"),
+    FAIL_OVER_WITHOUT_CUT("A failover with --covered-offsets needs no cut"),
+    ABANDON_CUT("To release the others without the guarantee, repeat the failover with --force and --covered-offsets"),
     KEEP_CUT(
-            "Set the mirror config failover.consistent=true, and allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
-    GIVE_OFFSET_GAP("Give --offset-gap a number that exceeds what a partition of the source can have received"),
+            "Set the mirror config failover.mode=consistent, and allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
+    CHOOSE_FAILOVER("Fail over with --consistent to discard them, or with --covered-offsets to keep them"),
+    STORE_OFFSET_GAP("If they do, set the mirror config failover.offset.gap=auto"),
+    GIVE_OFFSET_GAP(
+            "Give --offset-gap a number that exceeds what a partition of the source can have received, or none"),
     REPEAT_WITH_OFFSET_GAP(
             "Restart the consumers that store their own offsets from the receipt's last mirrored offsets, or earlier"),
     ALLOW_INTERNAL_TOPICS("Allow the mirror's principal READ on __consumer_offsets and __transaction_state"),

@@ -22,7 +22,8 @@ public enum StatusCode {
 
     // Consistent failover
     CUT_DISABLED(
-            "the mirror keeps no consistent cut, because failover.consistent is false", Remedy.FAIL_OVER_WITHOUT_CUT),
+            "the mirror keeps no consistent cut, because neither failover.mode nor failover.consistent asks for one",
+            Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_NEEDS_UPGRADE("a consistent cut needs the same release on every node", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_UNPROVEN("no consistent cut is proven<: {reason}>", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_DENIED("the source denies access to topic {name}", Remedy.ALLOW_INTERNAL_TOPICS),
@@ -59,7 +60,7 @@ public enum StatusCode {
             "the log of {partition} cannot be compared with the cut: {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_NOT_REACHED(
             "no partition becomes writable before these have reached the cut: {partitions}", Remedy.ABANDON_CUT),
-    CUT_ABANDONED("a forced failover without --consistent ended the wait for the other partitions"),
+    CUT_ABANDONED("a forced failover without the cut ended the wait for the other partitions"),
     CUT_RECOMMENDED(
             "these topics have transactional producers, whose work a failover can tear or repeat: {names}",
             Remedy.KEEP_CUT),
@@ -77,6 +78,16 @@ public enum StatusCode {
     CUT_REACHED("the failover has reached the consistent cut, which was {age} old"),
     CUT_MISSED("the failover did not reach the consistent cut, so transactions can be torn or repeated<: {reason}>"),
     CUT_GROUPS_UNSET("these groups had no offset at the cut, so their auto.offset.reset applies: {groups}"),
+
+    // The stored failover
+    FAILOVER_STORED("the failover follows the mirror's configs: {configs}"),
+    CUT_DISCARDS_MUCH(
+            "the cut would discard {span} of copied records: {plainRecords} plain records, and {commits} committed transactions, counted per partition."
+                    + " A failover without the cut keeps them, but can tear or repeat transactions",
+            Remedy.CHOOSE_FAILOVER),
+    OFFSET_GAP_RECOMMENDED(
+            "these groups commit offsets without joining, as Flink does, so they may resume from offsets of their own that a failover uses again: {groups}",
+            Remedy.STORE_OFFSET_GAP),
 
     // Offset gaps
     OFFSET_GAP_FORECAST("{offsets} offsets would be skipped, at most {largest} in one partition;"

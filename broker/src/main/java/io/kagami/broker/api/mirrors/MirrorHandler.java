@@ -22,6 +22,7 @@ import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.stop.Drain;
+import io.kagami.mirror.core.stop.FailoverChoice;
 import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.peer.Coordinators;
 import io.kagami.mirror.ports.LocalCluster.Refused;
@@ -177,11 +178,20 @@ public final class MirrorHandler {
                 Permit.DRY_RUN,
                 Permit.LATEST_OFFSETS,
                 Permit.OFFSET_GAP,
-                Permit.CONSISTENT);
+                Permit.CONSISTENT,
+                Permit.COVERED_OFFSETS,
+                Permit.NO_OFFSET_GAP);
+        require(
+                FailoverChoice.Mode.in(permits).count() <= 1,
+                "A failover has one mode. Give only one of --consistent, --covered-offsets and --latest-offsets.");
+        require(
+                !permits.containsAll(Set.of(Permit.OFFSET_GAP, Permit.NO_OFFSET_GAP)),
+                "Give only one of the options offset-gap and no-offset-gap.");
+        // Until all nodes can read these permits, no mirror stores a failover that they could override.
+        if (!cluster.image().brokers().supports(Feature.STORED_FAILOVER)) {
+            permits.removeAll(Set.of(Permit.COVERED_OFFSETS, Permit.NO_OFFSET_GAP));
+        }
         if (permits.contains(Permit.LATEST_OFFSETS)) {
-            require(
-                    !permits.contains(Permit.CONSISTENT),
-                    "A consistent failover takes the group offsets from its cut. Omit --latest-offsets or --consistent.");
             // A drain ends at the latest offsets anyway, and so does any stop until all nodes can read the permit.
             if (permits.contains(Permit.DRAIN) || !cluster.image().brokers().supports(Feature.FAILOVER_OPTIONS)) {
                 permits.remove(Permit.LATEST_OFFSETS);

@@ -5,6 +5,7 @@ import io.kagami.mirror.config.AclRules;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorConfigReader;
 import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PatternAdvice;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.credentials.MirrorCredentials;
@@ -17,6 +18,7 @@ import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.security.SecurityFault;
 import io.kagami.protocol.security.SecurityKeys;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -26,7 +28,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.function.BooleanSupplier;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
 import org.apache.kafka.common.protocol.Errors;
@@ -39,7 +41,15 @@ public final class ConfigAdmission {
     private static final int MESSAGE_CHARACTERS = 6_000;
 
     /** A node of an earlier release would take them for errors, and stop the mirror. */
-    private static final List<MirrorKey> FORMAT_8_KEYS = List.of(MirrorKey.FAILOVER_CONSISTENT, MirrorKey.CUT_STALL);
+    private static final Map<MirrorKey, Feature> GATED_KEYS = new EnumMap<>(Map.of(
+            MirrorKey.FAILOVER_CONSISTENT,
+            Feature.FORMAT_8,
+            MirrorKey.CUT_STALL,
+            Feature.FORMAT_8,
+            MirrorKey.FAILOVER_MODE,
+            Feature.STORED_FAILOVER,
+            MirrorKey.FAILOVER_GAP,
+            Feature.STORED_FAILOVER));
 
     private static final Executor BLOCKING = Tasks.blocking("mirror-config");
 
@@ -52,12 +62,12 @@ public final class ConfigAdmission {
     public record Admitted(Map<String, String> changes, MirrorConfig config, List<String> warnings) {}
 
     private final MirrorCredentials credentials;
-    private final BooleanSupplier upgraded;
+    private final Predicate<Feature> upgraded;
     private final ConnectionChanges connectionChanges;
     private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
-    /** @param upgraded whether all nodes have format version 8 */
-    public ConfigAdmission(MirrorCredentials credentials, BooleanSupplier upgraded) {
+    /** @param upgraded whether all nodes have a feature */
+    public ConfigAdmission(MirrorCredentials credentials, Predicate<Feature> upgraded) {
         this.upgraded = upgraded;
         this.credentials = credentials;
         this.connectionChanges = new ConnectionChanges(credentials);
@@ -99,15 +109,23 @@ public final class ConfigAdmission {
         keys.accepted()
                 .forEach((key, value) -> valueErrors(key, value).forEach(error -> problems.add(key + " " + error)));
 
-        FORMAT_8_KEYS.stream()
+        GATED_KEYS.keySet().stream()
+                .filter(key -> values.containsKey(key.key()) && !upgraded.test(GATED_KEYS.get(key)))
                 .map(MirrorKey::key)
-                .filter(key -> values.containsKey(key) && !upgraded.getAsBoolean())
                 .forEach(key -> problems.add(key + " needs the same release on every node; finish the upgrade first"));
 
         Map<String, String> unchanged = new HashMap<>(stored);
         unchanged.keySet().removeAll(changes.keySet());
-        MirrorConfig config = MirrorConfig.read(merged(unchanged, keys.accepted()));
+        Map<String, String> configs = merged(unchanged, keys.accepted());
+        MirrorConfig config = MirrorConfig.read(configs);
         problems.addAll(config.problems());
+        if (config.keepsCut()
+                && configs.getOrDefault(MirrorKey.FAILOVER_CONSISTENT.key(), "")
+                        .trim()
+                        .equalsIgnoreCase("false")) {
+            problems.add(
+                    "failover.consistent is false, but failover.mode=consistent needs the cut; delete failover.consistent, or choose another mode");
+        }
         SecretReuse.error(unchanged, connectionChanges.keys(mirror, stored, changes))
                 .ifPresent(problems::add);
         List<String> warnings = new ArrayList<>(keys.warnings());

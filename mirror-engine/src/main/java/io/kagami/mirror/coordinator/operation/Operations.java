@@ -5,10 +5,12 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
+import io.kagami.mirror.core.stop.FailoverChoice;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -83,7 +85,7 @@ public final class Operations {
         Entry running = entries.get(request.id());
         if (running == null
                 ? known != null && known.kind() != request.kind()
-                : !request.repeats(running.operation().request())) {
+                : !repeats(request, running.operation().request())) {
             throw new Refused(
                     Errors.INVALID_REQUEST.code(),
                     "The operation id " + request.id() + " belongs to another command. Use a new id.");
@@ -95,6 +97,11 @@ public final class Operations {
         CompletableFuture<MirrorOperation> response = entry.reported().copy();
         unlessDone(response, () -> response.complete(entry.operation().progress()));
         return response;
+    }
+
+    /** The mirror's configs may have changed since the first request. */
+    private static boolean repeats(OperationRequest request, OperationRequest first) {
+        return FailoverChoice.appliedTo(first).applyTo(request).repeats(first);
     }
 
     public Optional<MirrorOperation> find(String id) {
@@ -120,13 +127,19 @@ public final class Operations {
     }
 
     private Entry register(Operation operation) {
+        FailoverChoice.appliedTo(operation.request())
+                .status()
+                .map(StoredFailover::toNotice)
+                .ifPresent(operation::inform);
         Entry entry = new Entry(operation, new CompletableFuture<>());
         entries.put(operation.request().id(), entry);
         return entry;
     }
 
+    /** A failover is stored with its effective options, so that a successor resumes the same one. */
     private Entry begin(OperationRequest request) {
-        Operation operation = new Operation(mirror.executor(), request, null);
+        Operation operation =
+                new Operation(mirror.executor(), mirror.config().failover().applyTo(request), null);
         Runnable command = commands.apply(operation);
         Entry entry = register(operation);
         if (request.isDryRun()) {

@@ -11,6 +11,7 @@ import io.kagami.protocol.status.Notice;
  * @param offsets the number that the truncation removes
  * @param plainRecords the removed records that belong to no transaction
  * @param commits the committed transactions that the log loses, whether their records are removed or aborted
+ * @param discarded null from a leader of an earlier release
  */
 public record CutPlan(
         Notice problem,
@@ -19,9 +20,10 @@ public record CutPlan(
         long offsets,
         long plainRecords,
         long commits,
-        long bytes) {
+        long bytes,
+        WriteTimes discarded) {
     public static CutPlan refused(Notice problem) {
-        return new CutPlan(problem, -1, -1, 0, 0, 0, 0);
+        return new CutPlan(problem, -1, -1, 0, 0, 0, 0, WriteTimes.NONE);
     }
 
     /** Requires a truncation offset. */

@@ -16,6 +16,7 @@ public final class TailScan implements HeaderReader {
     private long plainRecords;
     private long commits;
     private long bytes;
+    private WriteTimes discarded = WriteTimes.NONE;
 
     public TailScan(PartitionCut cut) {
         this.kept = new HashSet<>(cut.committed());
@@ -24,17 +25,20 @@ public final class TailScan implements HeaderReader {
 
     @Override
     public boolean read(ByteBuffer header, int at, ControlRecord control) {
-        PieceScan.pieceOf(header, at, control).ifPresent(this::add);
+        PieceScan.pieceOf(header, at, control).ifPresent(piece -> add(piece, BatchHeader.maxTimestamp(header, at)));
         if (truncationOffset >= 0) {
             bytes += BatchHeader.sizeInBytes(header, at);
-            if (!BatchHeader.transactional(header, at) && !BatchHeader.control(header, at)) {
+            if (!BatchHeader.transactional(header, at)
+                    && !BatchHeader.control(header, at)
+                    && BatchHeader.recordCount(header, at) != 0) {
                 plainRecords += BatchHeader.recordCount(header, at);
+                discarded = discarded.withPlainRecords(BatchHeader.maxTimestamp(header, at));
             }
         }
         return true;
     }
 
-    private void add(Piece piece) {
+    private void add(Piece piece, long timestamp) {
         if (!piece.hasMarker()) {
             open.add(piece.producerId());
             return;
@@ -42,6 +46,7 @@ public final class TailScan implements HeaderReader {
         boolean hasRecords = open.remove(piece.producerId());
         if (!kept.remove(piece.producerId()) && hasRecords && piece.committed()) {
             commits++;
+            discarded = discarded.withCommit(timestamp);
             truncationOffset = truncationOffset < 0 ? piece.markerOffset() : truncationOffset;
         }
     }
@@ -54,6 +59,7 @@ public final class TailScan implements HeaderReader {
                 truncationOffset < 0 ? 0 : endOffset - truncationOffset,
                 plainRecords,
                 commits,
-                bytes);
+                bytes,
+                discarded);
     }
 }

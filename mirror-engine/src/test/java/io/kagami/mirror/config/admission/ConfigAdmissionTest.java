@@ -59,7 +59,7 @@ class ConfigAdmissionTest {
                         List.of(allowed), keyFile, List.of("http://127.0.0.1:1/token"), List.of(KERBEROS), List.of()),
                 List.of(),
                 () -> clusterNodeId);
-        admission = new ConfigAdmission(credentials, () -> true);
+        admission = new ConfigAdmission(credentials, feature -> true);
         stored = admission
                 .admit(
                         "m",
@@ -103,7 +103,7 @@ class ConfigAdmissionTest {
 
     @Test
     void theKeysOfTheCutAreRefusedUntilAllNodesAreUpgraded() {
-        ConfigAdmission mixed = new ConfigAdmission(credentials, () -> false);
+        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> false);
         for (Map<String, String> change :
                 List.of(Map.of("failover.consistent", "false"), Map.of("failover.consistent.stall.ms", "60000"))) {
             assertThat(admission.admit("m", stored, change, false).changes()).isEqualTo(change);

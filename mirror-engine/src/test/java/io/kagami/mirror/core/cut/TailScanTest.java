@@ -26,7 +26,7 @@ class TailScanTest {
                         Header.of(13, 2, ABORT),
                         Header.of(14, 2, COMMIT),
                         Header.of(15, 3, DATA)))
-                .isEqualTo(new CutPlan(null, 0, -1, 0, 0, 0, 0));
+                .isEqualTo(new CutPlan(null, 0, -1, 0, 0, 0, 0, WriteTimes.NONE));
     }
 
     @Test
@@ -38,7 +38,7 @@ class TailScanTest {
                         Header.of(13, -1, PLAIN),
                         Header.of(14, 3, DATA),
                         Header.of(15, 3, COMMIT)))
-                .isEqualTo(new CutPlan(null, 0, 11, 5, 1, 2, 5 * Header.BATCH_BYTES));
+                .isEqualTo(new CutPlan(null, 0, 11, 5, 1, 2, 5 * Header.BATCH_BYTES, new WriteTimes(0, 0)));
     }
 
     @Test

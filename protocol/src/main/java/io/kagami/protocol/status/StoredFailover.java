@@ -1,0 +1,37 @@
+package io.kagami.protocol.status;
+
+import io.kagami.protocol.Layout.Nullable;
+import java.util.List;
+
+/**
+ * The values of a mirror's {@code failover.mode} and {@code failover.offset.gap}. A value is null if it is not set, or if the command has
+ * overridden it.
+ */
+public record StoredFailover(@Nullable String mode, @Nullable String offsetGap) {
+    public static final StoredFailover NONE = new StoredFailover(null, null);
+
+    /** What a failover or its dry run has taken from the configs. */
+    public static StoredFailover of(List<Notice> notices) {
+        return notices.stream()
+                .filter(notice -> notice.is(StatusCode.FAILOVER_STORED))
+                .map(notice -> new StoredFailover(
+                        notice.values().get("mode"), notice.values().get("offsetGap")))
+                .findFirst()
+                .orElse(NONE);
+    }
+
+    public Notice toNotice() {
+        return StatusCode.FAILOVER_STORED.of(text()).with("mode", mode).with("offsetGap", offsetGap);
+    }
+
+    public boolean isConsistent() {
+        return "consistent".equals(mode);
+    }
+
+    /** The configs, as an operator sets them. */
+    public String text() {
+        return (mode == null ? "" : "failover.mode=" + mode)
+                + (mode == null || offsetGap == null ? "" : ", ")
+                + (offsetGap == null ? "" : "failover.offset.gap=" + offsetGap);
+    }
+}
