@@ -2,15 +2,14 @@ package io.kagami.broker.coordinator;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
-import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.core.group.OffsetMoves;
 import io.kagami.broker.core.group.OffsetRetention;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.ports.LocalGroups.Change;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Retention;
 import io.kagami.mirror.ports.LocalGroups.Rewound;
 import io.kagami.mirror.ports.LocalGroups.Standing;
@@ -81,11 +80,10 @@ public final class CoordinatorGroups {
     }
 
     private static Standing ofTopics(GroupShard shard, String group, Set<String> topics) {
-        Map<PartitionName, Committed> offsets = new HashMap<>();
+        Map<PartitionName, GroupPosition> offsets = new HashMap<>();
         shard.committedBy(group, topics).forEach(row -> {
-            Commit commit = row.value();
-            if (commit.offset() >= 0) {
-                offsets.put(new PartitionName(row.topic(), row.partition()), toCommitted(commit));
+            if (row.value().offset() >= 0) {
+                offsets.put(new PartitionName(row.topic(), row.partition()), shard.position(row));
             }
         });
         return new Standing(shard.subscribed(group, topics), offsets);
@@ -176,6 +174,8 @@ public final class CoordinatorGroups {
                                 (shard, token, now) -> shard.onMirrorCommit(
                                         token,
                                         request(group, changes, current, standing(shard, group, changes.keySet())),
+                                        changes.values().stream()
+                                                .anyMatch(change -> change.to().isShare()),
                                         now)))
                 .thenApply(reply -> applied(group, reply));
     }
@@ -321,9 +321,5 @@ public final class CoordinatorGroups {
                     }
                     return CompletableFuture.completedFuture(before);
                 });
-    }
-
-    private static Committed toCommitted(Commit commit) {
-        return new Committed(commit.offset(), commit.leaderEpoch(), commit.metadata());
     }
 }

@@ -10,7 +10,6 @@ import io.kagami.broker.core.group.GroupShard;
 import io.kagami.broker.metrics.GroupLag.Group;
 import io.kagami.broker.metrics.GroupLag.Offset;
 import io.kagami.broker.rpc.NodeCalls;
-import io.kagami.mirror.core.group.ShareState;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -67,10 +66,7 @@ final class GroupMeters {
                             row.topic(),
                             row.partition(),
                             row.value().offset()
-                                    + ShareState.parse(
-                                                    row.value().offset(),
-                                                    row.value().metadata())
-                                            .doneCount()))
+                                    + shard.position(row).shareState().doneCount()))
                     .toList();
             groups.add(new Group(id, shard.membersOf(id), offsets));
         }

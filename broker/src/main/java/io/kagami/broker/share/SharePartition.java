@@ -11,8 +11,8 @@ import io.kagami.broker.partition.Partition;
 import io.kagami.broker.share.SliceBatches.Batch;
 import io.kagami.log.LogView;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -52,7 +52,7 @@ final class SharePartition {
     private int lastEpoch = -1;
 
     /** What the coordinator is known to have; null for nothing. */
-    private Committed stored;
+    private GroupPosition stored;
 
     /** Sent, and without a result yet. It is repeated unchanged, because it may have been applied. */
     private Exchange open;
@@ -257,7 +257,7 @@ final class SharePartition {
     ShareStore.Write beginExchange() {
         if (open == null) {
             ShareState state = dirty ? window.state(lastEpoch) : null;
-            open = new Exchange(at(), stored, state == null ? null : Committed.of(state));
+            open = new Exchange(at(), stored, state == null ? null : state.toOffset());
             sent.addAll(unsent);
             unsent.clear();
             dirty = false;
@@ -295,7 +295,7 @@ final class SharePartition {
     }
 
     /** The stored state is not this leader's, so its locks and its unconfirmed acknowledgements are void. */
-    private void adopt(Committed current) {
+    private void adopt(GroupPosition current) {
         ShareState state = current == null ? null : current.shareState();
         window = state == null ? null : new ShareWindow(state);
         lastEpoch = state == null ? -1 : state.lastEpoch();

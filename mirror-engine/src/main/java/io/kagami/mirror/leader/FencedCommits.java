@@ -2,10 +2,8 @@ package io.kagami.mirror.leader;
 
 import io.kagami.mirror.LeaderContext;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.group.GroupRules;
-import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.LocalGroups.Change;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalPartitions.EpochEnd;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -43,22 +41,9 @@ final class FencedCommits {
     }
 
     private Change change(FencedOffset offset, Position log) {
-        int epoch = GroupRules.epoch(
-                offset.original(),
-                offset.offset(),
-                FencedOffset.range(log),
-                below -> epochAt(offset.partition(), log, below));
-        return new Change(
-                offset.expected(), committed(offset, epoch, log), offset.evenIfSubscribed(), log.leaderEpoch());
-    }
-
-    /** A range above the high watermark would mark the records as acknowledged that get its offsets after a failover. */
-    private static Committed committed(FencedOffset offset, int epoch, Position log) {
-        String metadata = offset.original().metadata();
-        return ShareState.isIn(metadata)
-                ? Committed.of(ShareState.parse(offset.offset(), metadata)
-                        .below(Math.max(offset.offset(), log.highWatermark())))
-                : new Committed(offset.offset(), epoch, metadata);
+        GroupPosition position = offset.original()
+                .movedTo(offset.offset(), FencedOffset.range(log), below -> epochAt(offset.partition(), log, below));
+        return new Change(offset.expected(), position, offset.evenIfSubscribed(), log.leaderEpoch());
     }
 
     /** Searches the epoch history backwards, because committed offsets are usually near the end. */

@@ -1,7 +1,7 @@
 package io.kagami.mirror.ports;
 
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.core.group.GroupPosition;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
@@ -10,31 +10,16 @@ import java.util.concurrent.CompletionStage;
 
 /** Consumer groups of this cluster. Any thread, nothing blocks. */
 public interface LocalGroups {
-    /** @param leaderEpoch -1 when unknown */
-    record Committed(long offset, int leaderEpoch, String metadata) {
-        public static Committed of(ShareState state) {
-            return new Committed(state.startOffset(), -1, state.metadata());
-        }
-
-        public boolean isShare() {
-            return ShareState.isIn(metadata);
-        }
-
-        /** It has no ranges for a group of another type. */
-        public ShareState shareState() {
-            return ShareState.parse(offset, metadata);
-        }
-    }
 
     /**
      * @param subscribed the requested topics that a live member subscribes to; none while the group waits for its admission
      * @param offsets what is committed for the requested partitions
      * @param beforeStop the pushed partitions whose offset was committed before they became writable; only {@link #standings} fills it
      */
-    record Standing(Set<String> subscribed, Map<PartitionName, Committed> offsets, Set<PartitionName> beforeStop) {
+    record Standing(Set<String> subscribed, Map<PartitionName, GroupPosition> offsets, Set<PartitionName> beforeStop) {
         public static final Standing NONE = new Standing(Set.of(), Map.of());
 
-        public Standing(Set<String> subscribed, Map<PartitionName, Committed> offsets) {
+        public Standing(Set<String> subscribed, Map<PartitionName, GroupPosition> offsets) {
             this(subscribed, offsets, Set.of());
         }
 
@@ -45,7 +30,7 @@ public interface LocalGroups {
 
         /** Returns -1 if nothing is committed. */
         public long offset(PartitionName at) {
-            Committed committed = offsets.get(at);
+            GroupPosition committed = offsets.get(at);
             return committed == null ? -1 : committed.offset();
         }
     }
@@ -63,7 +48,7 @@ public interface LocalGroups {
      * @param evenIfSubscribed whether it also applies while a live member subscribes to the topic
      * @param partitionEpoch the partition's leader epoch when it was decided; see {@link #fenceCommits}
      */
-    record Change(long from, Committed to, boolean evenIfSubscribed, int partitionEpoch) {
+    record Change(long from, GroupPosition to, boolean evenIfSubscribed, int partitionEpoch) {
 
         /** False if a client has committed or subscribed since the change was decided. */
         public boolean appliesTo(Standing group, PartitionName at) {
@@ -99,7 +84,7 @@ public interface LocalGroups {
     CompletionStage<List<Rewound>> rewind(String topic, int partition, long toOffset, int leaderEpoch);
 
     /** Committed offsets of all groups for one partition. */
-    CompletionStage<Map<String, Committed>> committed(String topic, int partition);
+    CompletionStage<Map<String, GroupPosition>> committed(String topic, int partition);
 
     /**
      * A synced group whose members subscribe to a forwarded topic.

@@ -399,7 +399,8 @@ public final class SourceGroups {
             }
             if (row.result().ok()) {
                 GroupOffsetCalls.Offset value = row.result().value();
-                offsets.committed().put(at, new GroupPosition(value.offset(), value.leaderEpoch(), value.metadata()));
+                offsets.committed()
+                        .put(at, GroupPosition.consumer(value.offset(), value.leaderEpoch(), value.metadata()));
             } else {
                 offsets.errors().put(at, row.result().error());
             }

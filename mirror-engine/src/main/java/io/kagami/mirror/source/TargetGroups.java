@@ -3,10 +3,10 @@ package io.kagami.mirror.source;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.client.UnsupportedApi;
 import io.kagami.protocol.client.admin.Call;
@@ -157,8 +157,8 @@ public final class TargetGroups {
     }
 
     /** Without leader epochs: a consumer would wait for ever for this cluster's, which the target never had. */
-    public CompletableFuture<Void> commit(String group, Map<PartitionName, Committed> offsets) {
-        if (offsets.values().stream().anyMatch(Committed::isShare)) {
+    public CompletableFuture<Void> commit(String group, Map<PartitionName, GroupPosition> offsets) {
+        if (offsets.values().stream().anyMatch(GroupPosition::isShare)) {
             Map<PartitionName, ShareState> states = new LinkedHashMap<>();
             offsets.forEach((at, offset) -> states.put(at, offset.shareState()));
             return onCoordinator(group, coordinator -> client.cluster().shares().write(coordinator, group, states));

@@ -11,7 +11,6 @@ import io.kagami.mirror.source.SourceMembers.Members;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
@@ -89,7 +88,7 @@ public final class TargetReaders {
                 offsets.committed().forEach((at, found) -> byTopic.computeIfAbsent(at.topic(), any -> new HashMap<>())
                         .put(
                                 new GroupPartition(group, at.partition()),
-                                new SavedOffset(found.offset(), Objects.requireNonNullElse(found.metadata(), ""))));
+                                new SavedOffset(found.offset(), found.storedMetadata())));
                 if (!offsets.errors().isEmpty()) {
                     hidden.add(group);
                 }

@@ -5,10 +5,10 @@ import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.core.group.ShareOffsets.Result;
 import io.kagami.broker.net.Session;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.ShareState.Delivery;
 import io.kagami.mirror.core.group.ShareState.Range;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.protocol.Request;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -118,7 +118,7 @@ final class ShareStateHandler {
     }
 
     private Map<PartitionName, ShareState> changes(
-            WriteShareGroupStateRequestData body, Map<PartitionName, Committed> stored) {
+            WriteShareGroupStateRequestData body, Map<PartitionName, GroupPosition> stored) {
         Map<PartitionName, ShareState> changes = new LinkedHashMap<>();
         body.topics().forEach(topic -> topic.partitions().forEach(partition -> {
             PartitionName at = at(topic.topicId(), partition.partition());

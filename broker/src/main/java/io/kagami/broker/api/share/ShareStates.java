@@ -6,8 +6,8 @@ import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.ShardHost;
 import io.kagami.broker.core.group.ShareOffsets.Result;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,8 +42,8 @@ record ShareStates(GroupCoordinator coordinator) {
     }
 
     /** Null if the group has no offset there. */
-    static ShareState of(Map<PartitionName, Committed> offsets, PartitionName at) {
-        Committed committed = offsets.get(at);
+    static ShareState of(Map<PartitionName, GroupPosition> offsets, PartitionName at) {
+        GroupPosition committed = offsets.get(at);
         return committed == null ? null : committed.shareState();
     }
 }

@@ -7,7 +7,7 @@ import io.kagami.broker.core.group.Outcome.Reply;
 import io.kagami.broker.core.shard.Allowance;
 import io.kagami.broker.core.shard.Shard;
 import io.kagami.broker.core.shard.ShardSize;
-import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.protocol.Printable;
 import java.util.ArrayList;
@@ -311,9 +311,12 @@ public final class GroupShard implements Shard<Outcome> {
 
     private void replay(Offset record) {
         ShareGroup share = shares.get(record.groupId());
+        // An adopted log can have a consumer's offset after a share group's records: see supersede.
         if (share != null
                 && record.value() != null
-                && !ShareState.isIn(record.value().metadata())) {
+                && !GroupPosition.fromStored(
+                                record.value().offset(), -1, record.value().metadata())
+                        .isShare()) {
             groupBytes -= share.bytes();
             shares.forget(record.groupId());
         }
@@ -557,8 +560,8 @@ public final class GroupShard implements Shard<Outcome> {
     }
 
     /** As {@link #onCommit}, for a mirror: the group may have members. */
-    public Outcome onMirrorCommit(long token, OffsetCommitRequestData request, long nowMs) {
-        return offsets.sync(token, request, nowMs);
+    public Outcome onMirrorCommit(long token, OffsetCommitRequestData request, boolean share, long nowMs) {
+        return offsets.sync(token, request, share, nowMs);
     }
 
     /** Those of the topics that a live member of the group subscribes to. Members that wait for their admission do not count. */
@@ -572,6 +575,11 @@ public final class GroupShard implements Shard<Outcome> {
     /** The group's offsets for these topics. */
     public List<Offset> committedBy(String groupId, Set<String> topics) {
         return offsets.committedBy(groupId, topics);
+    }
+
+    /** An offset from {@link #committedBy}, with the type of its group. */
+    public GroupPosition position(Offset row) {
+        return offsets.position(row.groupId(), row.value());
     }
 
     /** Committed offsets of a group, all of them when the request names no topics; -1 where there is none. */

@@ -4,7 +4,7 @@ import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Metadata;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.shard.Allowance;
-import io.kagami.mirror.core.group.ShareState;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.protocol.LongNames;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -82,18 +82,16 @@ final class OffsetRules {
         if (error == Errors.NONE && group != null && group.member(request.memberId()) != null) {
             rebalance.heard(group, group.member(request.memberId()), nowMs);
         }
-        return store(token, request, error, producer, false, out);
+        return store(token, request, error, producer, false, limits.commitMetadataMax(), out);
     }
 
     /** A mirror is no member, and its commit is not fenced by the group's generation. A lack of room is POLICY_VIOLATION, so that it is not retried. */
-    Outcome sync(long token, OffsetCommitRequestData request, long nowMs) {
+    Outcome sync(long token, OffsetCommitRequestData request, boolean share, long nowMs) {
         boolean fits =
                 groups.containsKey(request.groupId()) || groups.size() < Allowance.syncedShare(limits.groupsMax());
         Errors error = fits ? Errors.NONE : Errors.POLICY_VIOLATION;
         Outcome.Builder out = new Outcome.Builder(request.groupId(), nowMs);
-        boolean ofShareGroup = request.topics().stream()
-                .flatMap(topic -> topic.partitions().stream())
-                .anyMatch(row -> ShareState.isIn(row.committedMetadata()));
+        boolean ofShareGroup = share && !request.topics().isEmpty();
         if (error == Errors.NONE && ofShareGroup && shares.get(request.groupId()) == null) {
             try {
                 out.append(new ShareGroupRecord.Epoch(
@@ -105,7 +103,7 @@ final class OffsetRules {
         if (error == Errors.NONE && !ofShareGroup && shares.get(request.groupId()) != null) {
             error = Errors.GROUP_ID_NOT_FOUND;
         }
-        return store(token, request, error, null, true, out);
+        return store(token, request, error, null, true, share ? Integer.MAX_VALUE : limits.commitMetadataMax(), out);
     }
 
     /** Members whose subscriptions are not known count as subscribing to every topic. */
@@ -136,12 +134,18 @@ final class OffsetRules {
         return found;
     }
 
+    GroupPosition position(String groupId, Commit commit) {
+        GroupPosition.Type type = shares.get(groupId) == null ? GroupPosition.Type.CONSUMER : GroupPosition.Type.SHARE;
+        return new GroupPosition(commit.offset(), commit.leaderEpoch(), commit.metadata(), type);
+    }
+
     private Outcome store(
             long token,
             OffsetCommitRequestData request,
             Errors error,
             Outcome.Producer producer,
             boolean synced,
+            int metadataMax,
             Outcome.Builder out) {
         OffsetCommitResponseData reply = new OffsetCommitResponseData();
         Errors refusal = error == Errors.NONE && !RecordSizes.fitsInOneBatch(request)
@@ -157,9 +161,7 @@ final class OffsetRules {
             reply.topics().add(answered);
             long topicBytes = known.all().containsKey(topic.name()) ? 0 : Footprint.topic(topic.name());
             for (OffsetCommitRequestPartition partition : topic.partitions()) {
-                Errors own = refusal != Errors.NONE || (synced && ShareState.isIn(partition.committedMetadata()))
-                        ? refusal
-                        : mayStore(partition);
+                Errors own = refusal != Errors.NONE ? refusal : mayStore(partition, metadataMax);
                 if (own == Errors.NONE) {
                     Offset record = record(groupId, request, topic, partition, out.nowMs);
                     Commit before = known.get(topic.name(), partition.partitionIndex());
@@ -217,11 +219,9 @@ final class OffsetRules {
                 : Errors.NONE;
     }
 
-    private Errors mayStore(OffsetCommitRequestPartition partition) {
+    private static Errors mayStore(OffsetCommitRequestPartition partition, int metadataMax) {
         String metadata = partition.committedMetadata();
-        return metadata != null && metadata.length() > limits.commitMetadataMax()
-                ? Errors.OFFSET_METADATA_TOO_LARGE
-                : Errors.NONE;
+        return metadata != null && metadata.length() > metadataMax ? Errors.OFFSET_METADATA_TOO_LARGE : Errors.NONE;
     }
 
     private static Offset record(
@@ -314,19 +314,18 @@ final class OffsetRules {
         Outcome.Builder out = new Outcome.Builder("", nowMs);
         Map<String, Long> moved = new TreeMap<>();
         committedFor(asked.topic(), asked.partition()).forEach((groupId, commit) -> {
-            ShareState share = ShareState.parse(commit.offset(), commit.metadata());
-            if (share.endOffset() > asked.toOffset() && moved.size() < max) {
+            GroupPosition position = position(groupId, commit);
+            if (position.endOffset() > asked.toOffset() && moved.size() < max) {
+                GroupPosition back = position.below(asked.toOffset(), asked.leaderEpoch());
                 moved.put(groupId, commit.offset());
                 out.append(new Offset(
                         groupId,
                         asked.topic(),
                         asked.partition(),
                         new Commit(
-                                Math.min(commit.offset(), asked.toOffset()),
-                                asked.leaderEpoch(),
-                                ShareState.isIn(commit.metadata())
-                                        ? share.below(asked.toOffset()).metadata()
-                                        : commit.metadata(),
+                                back.offset(),
+                                back.leaderEpoch(),
+                                back.metadata(),
                                 nowMs,
                                 commit.expireTimestampMs())));
             }

@@ -6,8 +6,8 @@ import io.kagami.broker.core.group.GroupRecord.Commit;
 import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.shard.Allowance;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.protocol.LongNames;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -23,7 +23,7 @@ import org.apache.kafka.common.protocol.Errors;
 /** Changes the offsets of share groups: for the leaders of their partitions, and for operators. An operator's change replies with a {@link Result}. */
 public final class ShareOffsets {
     /** @param offsets what the group has afterwards for the requested partitions; empty after an error */
-    public record Result(Errors error, String message, Map<PartitionName, Committed> offsets) {
+    public record Result(Errors error, String message, Map<PartitionName, GroupPosition> offsets) {
         public static Result failed(Errors error, String message) {
             return new Result(error, message, Map.of());
         }
@@ -33,13 +33,13 @@ public final class ShareOffsets {
      * @param expected null for no offset
      * @param next null to read only
      */
-    public record Exchange(PartitionName at, Committed expected, Committed next) {}
+    public record Exchange(PartitionName at, GroupPosition expected, GroupPosition next) {}
 
     /**
      * @param current null for no offset
      * @param withheld whether the group must get no records, because it does not exist or waits for its admission
      */
-    public record Held(Committed current, boolean withheld) {}
+    public record Held(GroupPosition current, boolean withheld) {}
 
     /** @param held lacks the partitions whose exchange must be repeated */
     public record Exchanged(Map<PartitionName, Held> held) {}
@@ -64,8 +64,8 @@ public final class ShareOffsets {
     }
 
     /** Empty unless it is a share group. */
-    public Map<PartitionName, Committed> all(String groupId) {
-        Map<PartitionName, Committed> offsets = new LinkedHashMap<>();
+    public Map<PartitionName, GroupPosition> all(String groupId) {
+        Map<PartitionName, GroupPosition> offsets = new LinkedHashMap<>();
         if (shares.get(groupId) != null) {
             held(groupId)
                     .all()
@@ -80,8 +80,10 @@ public final class ShareOffsets {
         return holder == null ? new CommittedOffsets() : holder.offsets();
     }
 
-    private static Committed committed(Commit commit) {
-        return commit == null ? null : new Committed(commit.offset(), -1, commit.metadata());
+    private static GroupPosition committed(Commit commit) {
+        return commit == null
+                ? null
+                : new GroupPosition(commit.offset(), -1, commit.metadata(), GroupPosition.Type.SHARE);
     }
 
     /**
@@ -100,9 +102,9 @@ public final class ShareOffsets {
                 continue;
             }
             boolean withheld = admissions.mustWait(groupId, Set.of(at.topic()));
-            Committed current = committed(held(groupId).get(at.topic(), at.partition()));
-            Committed next = current == null && !withheld && isAdded(group, at)
-                    ? Committed.of(ShareState.at(0))
+            GroupPosition current = committed(held(groupId).get(at.topic(), at.partition()));
+            GroupPosition next = current == null && !withheld && isAdded(group, at)
+                    ? ShareState.at(0).toOffset()
                     : each.next() != null && Objects.equals(current, each.expected()) ? each.next() : current;
             if (Objects.equals(next, current) || append(groupId, at, next, out)) {
                 held.put(at, new Held(next, withheld));
@@ -151,8 +153,8 @@ public final class ShareOffsets {
     /** Sets the state of a group without members, and creates the group if necessary. */
     public Outcome alter(long token, String groupId, Map<PartitionName, ShareState> states, long nowMs) {
         return decide(token, groupId, nowMs, out -> {
-            Map<PartitionName, Committed> offsets = new LinkedHashMap<>();
-            states.forEach((at, state) -> offsets.put(at, state.startOffset() < 0 ? null : Committed.of(state)));
+            Map<PartitionName, GroupPosition> offsets = new LinkedHashMap<>();
+            states.forEach((at, state) -> offsets.put(at, state.startOffset() < 0 ? null : state.toOffset()));
             return store(requireEmpty(shares.orNew(groupId)), offsets, out);
         });
     }
@@ -164,7 +166,7 @@ public final class ShareOffsets {
             held(groupId)
                     .tombstones(groupId, (topic, commit) -> topics.contains(topic))
                     .forEach(out::append);
-            Map<PartitionName, Committed> deleted = all(groupId);
+            Map<PartitionName, GroupPosition> deleted = all(groupId);
             deleted.keySet().removeIf(at -> !topics.contains(at.topic()));
             return deleted;
         });
@@ -178,17 +180,17 @@ public final class ShareOffsets {
     }
 
     /** @param offsets a null value deletes */
-    private Map<PartitionName, Committed> store(
-            ShareGroup group, Map<PartitionName, Committed> offsets, Outcome.Builder out) {
+    private Map<PartitionName, GroupPosition> store(
+            ShareGroup group, Map<PartitionName, GroupPosition> offsets, Outcome.Builder out) {
         if (group.isVoid()) {
             out.append(new ShareGroupRecord.Epoch(group.groupId(), ShareGroups.FIRST));
         }
         long groupBytes = LongNames.bytes(group.groupId());
         long batchBytes = 0;
-        Map<PartitionName, Committed> stored = new HashMap<>();
-        for (Map.Entry<PartitionName, Committed> each : offsets.entrySet()) {
+        Map<PartitionName, GroupPosition> stored = new HashMap<>();
+        for (Map.Entry<PartitionName, GroupPosition> each : offsets.entrySet()) {
             PartitionName at = each.getKey();
-            Committed next = each.getValue();
+            GroupPosition next = each.getValue();
             batchBytes += groupBytes + at.topic().length() + Footprint.offset(commit(next, 0));
             if (batchBytes > RecordSizes.COMMIT_BYTES_MAX) {
                 throw new GroupRefusal(
@@ -204,12 +206,12 @@ public final class ShareOffsets {
         return stored;
     }
 
-    private static Commit commit(Committed offset, long nowMs) {
+    private static Commit commit(GroupPosition offset, long nowMs) {
         return offset == null ? null : new Commit(offset.offset(), -1, offset.metadata(), nowMs, -1);
     }
 
     /** False if there is no room for it. */
-    private boolean append(String groupId, PartitionName at, Committed next, Outcome.Builder out) {
+    private boolean append(String groupId, PartitionName at, GroupPosition next, Outcome.Builder out) {
         Commit before = held(groupId).get(at.topic(), at.partition());
         Commit after = commit(next, out.nowMs);
         long growth = Footprint.offset(after) - Footprint.offset(before);
@@ -221,7 +223,10 @@ public final class ShareOffsets {
     }
 
     private static Outcome decide(
-            long token, String groupId, long nowMs, Function<Outcome.Builder, Map<PartitionName, Committed>> change) {
+            long token,
+            String groupId,
+            long nowMs,
+            Function<Outcome.Builder, Map<PartitionName, GroupPosition>> change) {
         try {
             Outcome.Builder out = new Outcome.Builder(groupId, nowMs);
             return out.reply(token, new Result(Errors.NONE, null, change.apply(out)))

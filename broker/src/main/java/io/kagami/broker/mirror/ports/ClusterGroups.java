@@ -10,11 +10,11 @@ import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.ports.LocalGroups.Change;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Rewound;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions;
@@ -80,7 +80,7 @@ public final class ClusterGroups implements LocalGroups {
     private final ShardBatcher<Query, Standing> queries;
 
     /** A failback truncates all partitions at once, and each needs every shard. */
-    private final SharedCall<String, Map<PartitionName, Map<String, Committed>>> reads =
+    private final SharedCall<String, Map<PartitionName, Map<String, GroupPosition>>> reads =
             new SharedCall<>(topics -> standings(new HashSet<>(topics)).thenApply(ClusterGroups::byPartition));
 
     private final SharedCall<Void, Void> flushes = new SharedCall<>(any -> flush());
@@ -214,7 +214,7 @@ public final class ClusterGroups implements LocalGroups {
         PartitionName at = new PartitionName(topic, partition);
         return committed(topic, partition)
                 .thenCompose(groups -> Tasks.all(groups.entrySet().stream()
-                        .filter(group -> group.getValue().shareState().endOffset() > toOffset)
+                        .filter(group -> group.getValue().endOffset() > toOffset)
                         .map(group -> OffsetsTopic.partitionOf(group.getKey(), shards()))
                         .distinct()
                         .map(shard -> router.call(
@@ -227,7 +227,7 @@ public final class ClusterGroups implements LocalGroups {
     }
 
     @Override
-    public CompletionStage<Map<String, Committed>> committed(String topic, int partition) {
+    public CompletionStage<Map<String, GroupPosition>> committed(String topic, int partition) {
         return reads.request(topic).thenApply(all -> all.getOrDefault(new PartitionName(topic, partition), Map.of()));
     }
 
@@ -236,8 +236,8 @@ public final class ClusterGroups implements LocalGroups {
         return router.call(shard, calls -> calls.rewrite(shard));
     }
 
-    private static Map<PartitionName, Map<String, Committed>> byPartition(Map<String, Standing> groups) {
-        Map<PartitionName, Map<String, Committed>> all = new HashMap<>();
+    private static Map<PartitionName, Map<String, GroupPosition>> byPartition(Map<String, Standing> groups) {
+        Map<PartitionName, Map<String, GroupPosition>> all = new HashMap<>();
         groups.forEach((group, standing) -> standing.offsets()
                 .forEach((at, committed) ->
                         all.computeIfAbsent(at, any -> new TreeMap<>()).put(group, committed)));

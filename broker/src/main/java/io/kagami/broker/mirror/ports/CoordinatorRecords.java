@@ -32,7 +32,9 @@ public final class CoordinatorRecords implements InternalRecords {
         return new OffsetRecord(
                 offset.groupId(),
                 new PartitionName(offset.topic(), offset.partition()),
-                commit == null ? null : new GroupPosition(commit.offset(), commit.leaderEpoch(), commit.metadata()));
+                commit == null
+                        ? null
+                        : GroupPosition.consumer(commit.offset(), commit.leaderEpoch(), commit.metadata()));
     }
 
     /** A key of an unknown version could hide a commit, so it is an error. */

@@ -4,10 +4,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Change;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Rewound;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import java.nio.file.Path;
@@ -67,23 +68,34 @@ class LocalGroupsTest {
             assertThat(get(groups.committed("t", 0))).isEmpty();
             assertThat(get(groups.rewind("t", 0, 0, -1))).isEmpty();
             get(groups.commit(
-                    "g", Map.of(T0, to(-1, new Committed(0, 3, "from there")), T1, to(-1, new Committed(9, -1, "")))));
+                    "g",
+                    Map.of(
+                            T0,
+                            to(-1, GroupPosition.consumer(0, 3, "from there")),
+                            T1,
+                            to(-1, GroupPosition.consumer(9, -1, "")))));
             assertThat(get(groups.standing("g", List.of(T0, T1, new PartitionName("u", 0)))))
                     .isEqualTo(new Standing(
-                            Set.of(), Map.of(T0, new Committed(0, 3, "from there"), T1, new Committed(9, -1, ""))));
+                            Set.of(),
+                            Map.of(
+                                    T0,
+                                    GroupPosition.consumer(0, 3, "from there"),
+                                    T1,
+                                    GroupPosition.consumer(9, -1, ""))));
         }
     }
 
     @Test
     void aCommitAboveTheMemoryLimitFails() throws Exception {
         try (GroupWorld world = new GroupWorld(directory, 0, 1)) {
-            assertThatThrownBy(() -> get(world.local().commit("g", Map.of(T0, to(-1, new Committed(5, -1, ""))))))
+            assertThatThrownBy(
+                            () -> get(world.local().commit("g", Map.of(T0, to(-1, GroupPosition.consumer(5, -1, ""))))))
                     .isInstanceOf(Refused.class);
             assertThat(get(world.local().standing("g", List.of(T0)))).isEqualTo(Standing.NONE);
         }
     }
 
-    private static Change to(long from, Committed to) {
+    private static Change to(long from, GroupPosition to) {
         return new Change(from, to, false, Integer.MAX_VALUE);
     }
 
@@ -91,10 +103,16 @@ class LocalGroupsTest {
     void whatSomebodyElseCommittedMeanwhileStays() throws Exception {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
             LocalGroups groups = world.local();
-            get(groups.commit("g", Map.of(T0, to(-1, new Committed(5, -1, "")))));
-            get(groups.commit("g", Map.of(T0, to(3, new Committed(4, -1, "")), T1, to(-1, new Committed(6, -1, "")))));
+            get(groups.commit("g", Map.of(T0, to(-1, GroupPosition.consumer(5, -1, "")))));
+            get(groups.commit(
+                    "g",
+                    Map.of(
+                            T0,
+                            to(3, GroupPosition.consumer(4, -1, "")),
+                            T1,
+                            to(-1, GroupPosition.consumer(6, -1, "")))));
             assertThat(get(groups.standing("g", List.of(T0, T1))).offsets())
-                    .isEqualTo(Map.of(T0, new Committed(5, -1, ""), T1, new Committed(6, -1, "")));
+                    .isEqualTo(Map.of(T0, GroupPosition.consumer(5, -1, ""), T1, GroupPosition.consumer(6, -1, "")));
         }
     }
 
@@ -102,13 +120,13 @@ class LocalGroupsTest {
     void aMemberWithAnUnreadableSubscriptionBlocksEveryTopic() throws Exception {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
             LocalGroups groups = world.local();
-            get(groups.commit("g", Map.of(T0, to(-1, new Committed(5, -1, "")))));
+            get(groups.commit("g", Map.of(T0, to(-1, GroupPosition.consumer(5, -1, "")))));
             assertThat(join(world, "g").errorCode()).isZero();
             assertThat(get(groups.standing("g", List.of(T0))))
-                    .isEqualTo(new Standing(Set.of("t"), Map.of(T0, new Committed(5, -1, ""))));
-            assertThat(get(groups.commit("g", Map.of(T0, to(5, new Committed(7, -1, ""))))))
+                    .isEqualTo(new Standing(Set.of("t"), Map.of(T0, GroupPosition.consumer(5, -1, ""))));
+            assertThat(get(groups.commit("g", Map.of(T0, to(5, GroupPosition.consumer(7, -1, ""))))))
                     .isEmpty();
-            assertThat(get(groups.committed("t", 0))).isEqualTo(Map.of("g", new Committed(5, -1, "")));
+            assertThat(get(groups.committed("t", 0))).isEqualTo(Map.of("g", GroupPosition.consumer(5, -1, "")));
         }
     }
 
@@ -116,8 +134,8 @@ class LocalGroupsTest {
     void aLiveGroupTakesOffsetsOfTopicsThatNoMemberSubscribesTo() throws Exception {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
             LocalGroups groups = world.local();
-            Committed five = new Committed(5, -1, "");
-            Committed six = new Committed(6, -1, "");
+            GroupPosition five = GroupPosition.consumer(5, -1, "");
+            GroupPosition six = GroupPosition.consumer(6, -1, "");
             PartitionName other = new PartitionName("u", 0);
             get(groups.commit("g", Map.of(T0, to(-1, five))));
             join(
@@ -140,10 +158,15 @@ class LocalGroupsTest {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
             LocalGroups groups = world.local();
             get(groups.commit(
-                    "a", Map.of(T0, to(-1, new Committed(10, 2, "ma")), T1, to(-1, new Committed(10, 2, "")))));
-            get(groups.commit("b", Map.of(T0, to(-1, new Committed(11, 2, "mb")))));
-            get(groups.commit("c", Map.of(T0, to(-1, new Committed(4, 1, "mc")))));
-            get(groups.commit("live", Map.of(T0, to(-1, new Committed(20, 2, "")))));
+                    "a",
+                    Map.of(
+                            T0,
+                            to(-1, GroupPosition.consumer(10, 2, "ma")),
+                            T1,
+                            to(-1, GroupPosition.consumer(10, 2, "")))));
+            get(groups.commit("b", Map.of(T0, to(-1, GroupPosition.consumer(11, 2, "mb")))));
+            get(groups.commit("c", Map.of(T0, to(-1, GroupPosition.consumer(4, 1, "mc")))));
+            get(groups.commit("live", Map.of(T0, to(-1, GroupPosition.consumer(20, 2, "")))));
             join(world, "live");
             assertThat(get(groups.rewind("t", 0, 7, 1)))
                     .containsExactlyInAnyOrder(new Rewound("a", 10), new Rewound("b", 11), new Rewound("live", 20));
@@ -153,11 +176,11 @@ class LocalGroupsTest {
             LocalGroups groups = world.local();
             assertThat(get(groups.committed("t", 0)))
                     .isEqualTo(Map.of(
-                            "a", new Committed(7, 1, "ma"),
-                            "b", new Committed(7, 1, "mb"),
-                            "c", new Committed(4, 1, "mc"),
-                            "live", new Committed(7, 1, "")));
-            assertThat(get(groups.committed("t", 1))).isEqualTo(Map.of("a", new Committed(10, 2, "")));
+                            "a", GroupPosition.consumer(7, 1, "ma"),
+                            "b", GroupPosition.consumer(7, 1, "mb"),
+                            "c", GroupPosition.consumer(4, 1, "mc"),
+                            "live", GroupPosition.consumer(7, 1, "")));
+            assertThat(get(groups.committed("t", 1))).isEqualTo(Map.of("a", GroupPosition.consumer(10, 2, "")));
         }
     }
 
@@ -166,7 +189,7 @@ class LocalGroupsTest {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
             LocalGroups groups = world.local();
             for (int i = 0; i < 1700; i++) {
-                get(groups.commit("g" + i, Map.of(T0, to(-1, new Committed(100 + i, -1, "")))));
+                get(groups.commit("g" + i, Map.of(T0, to(-1, GroupPosition.consumer(100 + i, -1, "")))));
             }
             assertThat(get(groups.rewind("t", 0, 100, -1))).hasSize(1699);
             assertThat(get(groups.committed("t", 0)).values()).hasSize(1700).allMatch(at -> at.offset() == 100);
@@ -177,13 +200,34 @@ class LocalGroupsTest {
     void aDiskThatTakesNoWriteFailsTheRewindAndMovesNothing() throws Exception {
         try (GroupWorld world = new GroupWorld(directory, 0)) {
             LocalGroups groups = world.local();
-            get(groups.commit("g", Map.of(T0, to(-1, new Committed(10, -1, "")))));
+            get(groups.commit("g", Map.of(T0, to(-1, GroupPosition.consumer(10, -1, "")))));
             world.appendFailure = new KafkaStorageException("disk");
             assertThatThrownBy(() -> get(groups.rewind("t", 0, 7, -1))).hasMessageContaining("t-0");
-            assertThatThrownBy(() -> get(groups.commit("g", Map.of(T0, to(10, new Committed(11, -1, ""))))))
+            assertThatThrownBy(() -> get(groups.commit("g", Map.of(T0, to(10, GroupPosition.consumer(11, -1, ""))))))
                     .isInstanceOf(Refused.class);
             world.appendFailure = null;
-            assertThat(get(groups.committed("t", 0))).isEqualTo(Map.of("g", new Committed(10, -1, "")));
+            assertThat(get(groups.committed("t", 0))).isEqualTo(Map.of("g", GroupPosition.consumer(10, -1, "")));
+        }
+    }
+
+    @Test
+    void aGroupKeepsItsTypeWhateverItsMetadataIs() throws Exception {
+        ShareState state =
+                ShareState.of(5, List.of(new ShareState.Range(6, 9, ShareState.Delivery.ACKNOWLEDGED, 1)), -1);
+        GroupPosition consumer = GroupPosition.consumer(5, 2, state.metadata());
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            LocalGroups groups = world.local();
+            get(groups.commit("consumer", Map.of(T0, to(-1, consumer))));
+            get(groups.commit("consumer", Map.of(T1, to(-1, GroupPosition.consumer(1, -1, "")))));
+            get(groups.commit("share", Map.of(T0, to(-1, state.toOffset()))));
+            assertThatThrownBy(() -> get(groups.commit("share", Map.of(T1, to(-1, consumer)))))
+                    .isInstanceOf(Refused.class);
+            assertThat(get(groups.rewind("t", 0, 7, 1))).containsExactly(new Rewound("share", 5));
+        }
+        try (GroupWorld world = new GroupWorld(directory, 0)) {
+            assertThat(get(world.local().committed("t", 0)))
+                    .isEqualTo(
+                            Map.of("consumer", consumer, "share", state.below(7).toOffset()));
         }
     }
 }

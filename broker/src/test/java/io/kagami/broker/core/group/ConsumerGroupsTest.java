@@ -315,7 +315,8 @@ class ConsumerGroupsTest {
     void aMirrorSeesTheSubscriptionsAndCommitsWithoutBeingAMember() {
         driver.beat(join().setSubscribedTopicNames(List.of("u")));
         assertThat(driver.shard.subscribed("g", Set.of("t", "u"))).containsExactly("u");
-        driver.send((shard, token, nowMs) -> shard.onMirrorCommit(token, ShardDriver.commit("g", "", -1, 42), nowMs));
+        driver.send((shard, token, nowMs) ->
+                shard.onMirrorCommit(token, ShardDriver.commit("g", "", -1, 42), false, nowMs));
         driver.restart();
         assertThat(driver.committed("g").committedOffset()).isEqualTo(42);
         assertThat(driver.shard.membersOf("g")).isEqualTo(1);

@@ -60,7 +60,7 @@ class FootprintTest {
     }
 
     private List<Errors> sync(OffsetCommitRequestData request) {
-        return errors((shard, token, now) -> shard.onMirrorCommit(token, request, now));
+        return errors((shard, token, now) -> shard.onMirrorCommit(token, request, false, now));
     }
 
     private List<Errors> inTransaction(long producerId, OffsetCommitRequestData request) {

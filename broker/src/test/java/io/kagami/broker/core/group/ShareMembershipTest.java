@@ -8,8 +8,8 @@ import io.kagami.broker.core.group.GroupRecord.Offset;
 import io.kagami.broker.core.group.ShareOffsets.Exchange;
 import io.kagami.broker.core.group.ShareOffsets.Exchanged;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -47,11 +47,11 @@ class ShareMembershipTest {
                 .toList();
     }
 
-    private static Committed startAt(long offset) {
-        return new Committed(offset, -1, ShareState.at(offset).metadata());
+    private static GroupPosition startAt(long offset) {
+        return ShareState.at(offset).toOffset();
     }
 
-    private Map<PartitionName, ShareOffsets.Held> exchange(Committed expected, Committed next) {
+    private Map<PartitionName, ShareOffsets.Held> exchange(GroupPosition expected, GroupPosition next) {
         return driver.ask(Exchanged.class, (shard, token, nowMs) -> shard.shareOffsets()
                         .exchange(token, "g", List.of(new Exchange(AT, expected, next)), nowMs))
                 .held();
@@ -106,7 +106,7 @@ class ShareMembershipTest {
         assertThat(exchange(startAt(5), startAt(9)).get(AT).current()).isEqualTo(startAt(2));
     }
 
-    private Committed read(int partition) {
+    private GroupPosition read(int partition) {
         PartitionName at = new PartitionName("t", partition);
         return driver.ask(Exchanged.class, (shard, token, nowMs) -> shard.shareOffsets()
                         .exchange(token, "g", List.of(new Exchange(at, null, null)), nowMs))

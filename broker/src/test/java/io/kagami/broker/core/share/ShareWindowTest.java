@@ -3,6 +3,7 @@ package io.kagami.broker.core.share;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.group.GroupSettings;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.ShareState.Delivery;
 import io.kagami.mirror.core.group.ShareState.Range;
@@ -96,7 +97,8 @@ class ShareWindowTest {
 
         String metadata = window.state(0).metadata();
         assertThat(metadata.length()).isLessThan(Short.MAX_VALUE);
-        assertThat(ShareState.parse(0, metadata).doneCount()).isEqualTo(ShareState.SPAN_MAX / 2);
+        assertThat(GroupPosition.fromStored(0, -1, metadata).shareState().doneCount())
+                .isEqualTo(ShareState.SPAN_MAX / 2);
     }
 
     @Test

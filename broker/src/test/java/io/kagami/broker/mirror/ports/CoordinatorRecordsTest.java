@@ -67,7 +67,7 @@ class CoordinatorRecordsTest {
 
     @Test
     void offsets() {
-        OffsetRecord expected = new OffsetRecord("g", AT, new GroupPosition(5, 6, "m"));
+        OffsetRecord expected = new OffsetRecord("g", AT, GroupPosition.consumer(5, 6, "m"));
         String offset = "0000000000000005 00000006";
         String topicIdTag = "01 0010" + "ab".repeat(16);
 

@@ -215,7 +215,7 @@ class ChangelogMoveTest extends GroupMoveFixture {
             createUnmirrored(changelog);
             source.commit(GROUP + "-word", "logs", 0, 1, -1);
             leaveSource(7);
-            source.committed.get(GROUP).put(PARTITION, new GroupPosition(7, -1, "AgAAAYzZ8m4A"));
+            source.committed.get(GROUP).put(PARTITION, GroupPosition.consumer(7, -1, "AgAAAYzZ8m4A"));
             member.run(15_000);
             assertThat(value(warnings(), StatusCode.GROUPS_WAITING, "groups")).contains(changelog);
             ok(world.operator.start(changelog));

@@ -214,7 +214,7 @@ class SyncTest {
             for (int number = 0; number < fitting + 2; number++) {
                 world.source.groups.committed.put(
                         "%04d".formatted(number) + "g".repeat(Short.MAX_VALUE - 4),
-                        Map.of(new PartitionName("t0", 0), new GroupPosition(3, 0, "")));
+                        Map.of(new PartitionName("t0", 0), GroupPosition.consumer(3, 0, "")));
             }
             world.source.groups.commit("ordinary", "t0", 0, 3, 0);
             start(world);

@@ -200,7 +200,9 @@ public final class ManagedTopic {
         produce(1 + random.nextInt(2 * log.history.size()));
         for (String group : List.of(GROUP, "newcomer")) {
             source.groups.commit(
-                    group, new PartitionName(name, 0), new GroupPosition(random.nextLong(next.end + 1), -1, RECREATED));
+                    group,
+                    new PartitionName(name, 0),
+                    GroupPosition.consumer(random.nextLong(next.end + 1), -1, RECREATED));
         }
     }
 }

@@ -135,7 +135,7 @@ public final class SourceGroups {
     }
 
     public void commit(String group, String topic, int partition, long offset, int epoch) {
-        commit(group, new PartitionName(topic, partition), new GroupPosition(offset, epoch, "of " + group));
+        commit(group, new PartitionName(topic, partition), GroupPosition.consumer(offset, epoch, "of " + group));
     }
 
     void commit(String group, PartitionName at, GroupPosition offset) {
@@ -272,7 +272,7 @@ public final class SourceGroups {
                     commit(
                             request.groupId(),
                             new PartitionName(topic.name(), row.partitionIndex()),
-                            new GroupPosition(
+                            GroupPosition.consumer(
                                     row.committedOffset(),
                                     row.committedLeaderEpoch(),
                                     Objects.requireNonNullElse(row.committedMetadata(), "")));

@@ -138,7 +138,7 @@ public final class TransactionalId {
             Offset offset = new Offset(
                     group,
                     new PartitionName(partition.topic(), partition.partition()),
-                    new GroupPosition(value, -1, "of " + group));
+                    GroupPosition.consumer(value, -1, "of " + group));
             open.offsets.add(offset);
             records.add(source.groups.prepare(group, offset.at(), offset.value()));
         });

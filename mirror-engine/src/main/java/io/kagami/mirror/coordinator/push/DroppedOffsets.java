@@ -3,12 +3,12 @@ package io.kagami.mirror.coordinator.push;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.push.TargetMemory;
 import io.kagami.mirror.core.push.TargetMemory.GroupPartition;
 import io.kagami.mirror.core.push.TargetMemory.Recreation;
 import io.kagami.mirror.core.push.TargetMemory.SavedOffset;
 import io.kagami.mirror.loop.Halt;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.source.TargetGroups;
 import io.kagami.mirror.source.TargetReaders.Readers;
 import io.kagami.protocol.Causes;
@@ -60,9 +60,11 @@ final class DroppedOffsets {
 
     /** Completes with the offsets that are not as before. */
     CompletableFuture<List<Notice>> restore() {
-        Map<String, Map<PartitionName, Committed>> byGroup = new TreeMap<>();
+        Map<String, Map<PartitionName, GroupPosition>> byGroup = new TreeMap<>();
         saved.offsets().forEach((key, offset) -> byGroup.computeIfAbsent(key.group(), any -> new HashMap<>())
-                .put(new PartitionName(topic, key.partition()), new Committed(offset.offset(), -1, offset.metadata())));
+                .put(
+                        new PartitionName(topic, key.partition()),
+                        GroupPosition.fromStored(offset.offset(), -1, offset.metadata())));
         return peers.flow()
                 .each(byGroup.keySet(), PushPeers.GROUPS_AT_ONCE, group -> restore(group, byGroup.get(group)))
                 .thenApply(all -> Stream.concat(
@@ -71,18 +73,15 @@ final class DroppedOffsets {
                         .toList());
     }
 
-    private CompletableFuture<Void> restore(String group, Map<PartitionName, Committed> before) {
-        Map<PartitionName, Committed> wanted = new HashMap<>(before);
+    private CompletableFuture<Void> restore(String group, Map<PartitionName, GroupPosition> before) {
+        Map<PartitionName, GroupPosition> wanted = new HashMap<>(before);
         // A higher offset would skip the other records that this cluster has there.
         wanted.replaceAll((at, old) -> {
             long common = saved.commonOffsets().get(at.partition());
-            if (old.isShare()) {
-                return Committed.of(old.shareState().below(common));
-            }
-            return old.offset() > common ? new Committed(common, -1, "") : old;
+            return (old.offset() > common ? old.withoutMetadata() : old).below(common, -1);
         });
         return peers.groups()
-                .offsets(group, before.values().stream().anyMatch(Committed::isShare), before.keySet())
+                .offsets(group, before.values().stream().anyMatch(GroupPosition::isShare), before.keySet())
                 .thenCompose(current -> {
                     before.forEach((at, old) -> {
                         long offset = current.getOrDefault(at, old.offset());
@@ -108,7 +107,7 @@ final class DroppedOffsets {
                 });
     }
 
-    private static String describe(String group, PartitionName at, Committed offset) {
+    private static String describe(String group, PartitionName at, GroupPosition offset) {
         return group + " (" + offset.offset() + " in partition " + at.partition() + ")";
     }
 }

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.push.TargetMemory;
@@ -14,7 +15,6 @@ import io.kagami.mirror.core.push.TargetMemory.SeenOffset;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -237,7 +237,7 @@ final class HandoverGroups {
     }
 
     /** The offsets that the target must get. */
-    private CompletableFuture<Map<PartitionName, Committed>> changes(String group, Standing standing) {
+    private CompletableFuture<Map<PartitionName, GroupPosition>> changes(String group, Standing standing) {
         if (standing.offsets().isEmpty()) {
             return completedFuture(Map.of());
         }
@@ -286,13 +286,13 @@ final class HandoverGroups {
                         .toList());
     }
 
-    private Map<PartitionName, Committed> changedOffsets(
+    private Map<PartitionName, GroupPosition> changedOffsets(
             String group,
             Standing standing,
             Map<PartitionName, Long> onTarget,
             List<PartitionName> unstarted,
             boolean withRanges) {
-        Map<PartitionName, Committed> changes = new HashMap<>();
+        Map<PartitionName, GroupPosition> changes = new HashMap<>();
         standing.offsets().keySet().forEach(at -> outcome(at.topic()).repeats().remove(group));
         standing.offsets().forEach((at, own) -> {
             GroupPartition key = new GroupPartition(group, at.partition());
@@ -316,7 +316,7 @@ final class HandoverGroups {
             }
         });
         for (PartitionName at : unstarted) {
-            changes.put(at, Committed.of(ShareState.at(0)));
+            changes.put(at, ShareState.at(0).toOffset());
             intend(group, at, new SeenOffset(-1, 0));
         }
         return changes;

@@ -1,10 +1,9 @@
 package io.kagami.mirror.core.group;
 
 import io.kagami.mirror.core.group.SyncedOffset.State;
-import java.util.function.LongToIntFunction;
 
 /**
- * Decides which offset a group gets on the destination, and with which leader epoch: the source's offset, clamped to the destination's log.
+ * Decides which offset a group gets on the destination: the source's offset, clamped to the destination's log.
  * An offset that is ahead of the source's moves back only when the source's changes.
  */
 public final class GroupRules {
@@ -85,18 +84,5 @@ public final class GroupRules {
      */
     public static boolean hasMoved(SyncedOffset last, long destination, boolean subscribed, long startOffset) {
         return subscribed || destination > Math.max(last.sourceOffset(), startOffset);
-    }
-
-    /**
-     * The leader epoch to commit with {@code offset}, or -1. An epoch above the leader's would make consumers refresh their metadata forever.
-     *
-     * @param epochAt epoch of the destination's batch that holds an offset, or -1
-     */
-    public static int epoch(GroupPosition source, long offset, Log log, LongToIntFunction epochAt) {
-        int epoch = source.leaderEpoch();
-        if (offset != source.offset()) {
-            epoch = offset > log.startOffset() ? epochAt.applyAsInt(offset - 1) : -1;
-        }
-        return epoch <= log.leaderEpoch() ? Math.max(-1, epoch) : -1;
     }
 }

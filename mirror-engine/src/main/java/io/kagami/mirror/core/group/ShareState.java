@@ -21,7 +21,7 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
     /** No more offsets than this are in flight, apart from one last range. A range takes at most a byte per offset, so the metadata fits in a record. */
     public static final int SPAN_MAX = 16_384;
 
-    private static final String PREFIX = "kagami.share:";
+    static final String PREFIX = "kagami.share:";
     private static final int COUNT_MAX = 31;
     private static final int STATE_SHIFT = 5;
     private static final int HAS_LENGTH = 0x80;
@@ -102,15 +102,10 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
         }
     }
 
-    /** Whether the metadata of a committed offset is that of a share group. */
-    public static boolean isIn(String metadata) {
-        return metadata != null && metadata.startsWith(PREFIX);
-    }
-
     /** Any other metadata yields no ranges, so its records are delivered again. */
-    public static ShareState parse(long offset, String metadata) {
+    static ShareState parse(long offset, String metadata) {
         try {
-            return isIn(metadata)
+            return metadata.startsWith(PREFIX)
                     ? read(offset, ByteBuffer.wrap(Base64.getDecoder().decode(metadata.substring(PREFIX.length()))))
                     : at(offset);
         } catch (IllegalArgumentException | BufferUnderflowException foreign) {
@@ -172,7 +167,7 @@ public record ShareState(long startOffset, List<Range> ranges, int lastEpoch) {
     }
 
     public GroupPosition toOffset() {
-        return new GroupPosition(startOffset, -1, metadata());
+        return new GroupPosition(startOffset, -1, metadata(), GroupPosition.Type.SHARE);
     }
 
     /** Whether a leader of this cluster has written it, and not a mirror or an operator. */

@@ -59,6 +59,7 @@ public record TargetMemory(Recreation recreation, Map<GroupPartition, SeenOffset
             List<Long> commonOffsets,
             Map<GroupPartition, SavedOffset> offsets) {}
 
+    /** @param metadata from {@code GroupPosition.storedMetadata} */
     public record SavedOffset(long offset, String metadata) {}
 
     /** Drops offsets that are too many to store. */

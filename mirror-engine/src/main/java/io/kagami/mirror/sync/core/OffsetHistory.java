@@ -1,7 +1,6 @@
 package io.kagami.mirror.sync.core;
 
 import io.kagami.mirror.core.group.GroupPosition;
-import io.kagami.mirror.core.group.ShareState;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableSet;
@@ -27,7 +26,7 @@ public record OffsetHistory(List<Entry> entries) {
     /** The metadata counts only for a share group, whose acknowledgements it has. */
     public boolean endsWith(GroupPosition value) {
         return latestOffset() == value.offset()
-                && (!ShareState.isIn(value.metadata())
+                && (!value.isShare()
                         || value.metadata()
                                 .equals(entries.get(entries.size() - 1).value().metadata()));
     }
@@ -55,7 +54,7 @@ public record OffsetHistory(List<Entry> entries) {
         long from = round;
         for (Entry entry : entries) {
             if (entry.value().offset() < value.offset()
-                    || (entry.value().offset() == value.offset() && ShareState.isIn(value.metadata()))) {
+                    || (entry.value().offset() == value.offset() && value.isShare())) {
                 all.add(entry);
             } else {
                 from = Math.min(from, entry.round());

@@ -20,7 +20,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
@@ -152,12 +151,11 @@ public final class CoveredStore {
                 ofTopic(row.topicId()).computeIfAbsent(row.group(), any -> new TreeMap<>());
         long before = metadata(partitions);
         long added = values.values().stream()
-                .mapToLong(value -> Objects.toString(value.metadata(), "").length())
+                .mapToLong(value -> value.metadata().length())
                 .sum();
         boolean fits = before + added <= ROW_METADATA_MAX && metadata + added <= METADATA_MAX;
         values.forEach((partition, read) -> {
-            GroupPosition value = new GroupPosition(
-                    read.offset(), read.leaderEpoch(), fits ? Objects.toString(read.metadata(), "") : "");
+            GroupPosition value = fits ? read : read.withoutMetadata();
             partitions.compute(
                     partition,
                     (any, history) -> history == null ? OffsetHistory.of(id, value) : history.with(id, value, kept));
@@ -181,7 +179,7 @@ public final class CoveredStore {
         Map<Integer, OffsetHistory> partitions =
                 ofTopic(key.topicId()).computeIfAbsent(key.group(), any -> new TreeMap<>());
         OffsetHistory replaced =
-                partitions.put(key.partition(), OffsetHistory.of(0, new GroupPosition(offset, -1, "")));
+                partitions.put(key.partition(), OffsetHistory.of(0, GroupPosition.consumer(offset, -1, "")));
         metadata -= replaced == null ? 0 : metadata(Map.of(key.partition(), replaced));
         changedRows.add(Row.of(key));
     }

@@ -5,7 +5,6 @@ import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.GroupRules;
-import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.loop.Flow;
@@ -13,7 +12,6 @@ import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.Change;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -114,19 +112,13 @@ public final class CutOffsetReset {
                 || (current >= 0 && (last == null || current > Math.max(last.sourceOffset(), range.startOffset())));
         if (!follows || (hasMoved && !atCut.transactional())) {
             if (current > log.mirroredEnd()) {
-                Committed own = standing.offsets().get(log.at());
-                set(
-                        row,
-                        log,
-                        current,
-                        log.mirroredEnd(),
-                        new GroupPosition(own.offset(), own.leaderEpoch(), own.metadata()));
+                GroupPosition own = standing.offsets().get(log.at());
+                set(row, log, current, log.mirroredEnd(), own);
             }
         } else if (kept != null || isNew.test(log.id()) || share) {
             // Without an offset, a share group would start at the log end by default.
-            GroupPosition found = kept == null ? new GroupPosition(0, -1, "") : kept;
-            GroupPosition target =
-                    share ? ShareState.parse(found.offset(), found.metadata()).toOffset() : found;
+            GroupPosition found = kept == null ? GroupPosition.consumer(0, -1, "") : kept;
+            GroupPosition target = share ? found.asShare() : found;
             set(row, log, current, range.clamp(Math.min(target.offset(), log.mirroredEnd())), target);
             toStore.put(key, new SyncedOffset(target.offset(), State.SYNCED));
         } else {

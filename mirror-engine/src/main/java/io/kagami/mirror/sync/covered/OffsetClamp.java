@@ -8,7 +8,6 @@ import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.peer.PartitionLeaders;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.FencedOffset;
@@ -142,7 +141,7 @@ public final class OffsetClamp {
             SyncedOffset last,
             OffsetCommits commits,
             Map<FinalLog, Integer> unset) {
-        Committed current = standing.offsets().get(part.id().at());
+        GroupPosition current = standing.offsets().get(part.id().at());
         if (current == null) {
             return;
         }
@@ -155,9 +154,7 @@ public final class OffsetClamp {
         long offset = GroupRules.atStop(last, current.offset(), follows, part.mirroredEnd(), log);
         ShareState share = current.shareState();
         GroupPosition back = covered.target(part.id().topic(), key)
-                .map(target -> current.isShare()
-                        ? ShareState.parse(target.offset(), target.metadata()).toOffset()
-                        : target)
+                .map(target -> current.isShare() ? target.asShare() : target)
                 .filter(target -> follows
                         && !share.isLocalProgress()
                         && (log.clamp(target.offset()) < offset || hasLaterRanges(share, target))
@@ -171,10 +168,9 @@ public final class OffsetClamp {
                     new FencedOffset(part.id(), part.action(), current.offset(), log.clamp(back.offset()), back, false),
                     applied -> unset.merge(part, applied ? -1 : 0, Integer::sum));
         } else if (back == null && (offset != current.offset() || share.endOffset() > log.highWatermark())) {
-            GroupPosition original = new GroupPosition(current.offset(), current.leaderEpoch(), current.metadata());
             commits.add(
                     key.group(),
-                    new FencedOffset(part.id(), part.action(), current.offset(), offset, original, true),
+                    new FencedOffset(part.id(), part.action(), current.offset(), offset, current, true),
                     applied -> {});
         }
     }

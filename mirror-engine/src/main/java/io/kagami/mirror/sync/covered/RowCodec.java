@@ -70,7 +70,7 @@ public final class RowCodec {
     }
 
     public RowCodec offset(GroupPosition value) {
-        return varlong(value.offset()).varlong(value.leaderEpoch()).text(value.metadata());
+        return varlong(value.offset()).varlong(value.leaderEpoch()).text(value.storedMetadata());
     }
 
     public <T> RowCodec list(Collection<T> values, Consumer<T> element) {
@@ -90,7 +90,7 @@ public final class RowCodec {
     }
 
     public static GroupPosition readOffset(ByteBuffer in) {
-        return new GroupPosition(ByteUtils.readVarlong(in), ByteUtils.readVarint(in), readText(in));
+        return GroupPosition.fromStored(ByteUtils.readVarlong(in), ByteUtils.readVarint(in), readText(in));
     }
 
     public static <T> List<T> readList(ByteBuffer in, Function<ByteBuffer, T> element) {

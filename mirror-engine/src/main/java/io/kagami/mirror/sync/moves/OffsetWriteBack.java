@@ -3,11 +3,11 @@ package io.kagami.mirror.sync.moves;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
@@ -47,7 +47,7 @@ final class OffsetWriteBack {
 
     private static final class Moved {
         private final Set<String> topics = new TreeSet<>();
-        private final Map<PartitionName, Committed> written = new HashMap<>();
+        private final Map<PartitionName, GroupPosition> written = new HashMap<>();
         /** What the source had at the admission or at the last read, and the commits since then, whose outcome may be unknown. */
         private final Map<PartitionName, Deque<Long>> expected = new HashMap<>();
 
@@ -216,8 +216,8 @@ final class OffsetWriteBack {
                 .filter(topic -> topic.isForwarded() && mirror.name().equals(topic.mirror()));
     }
 
-    private CompletableFuture<Void> commit(String group, Moved moved, Map<PartitionName, Committed> offsets) {
-        Map<PartitionName, Committed> changed = new HashMap<>(offsets);
+    private CompletableFuture<Void> commit(String group, Moved moved, Map<PartitionName, GroupPosition> offsets) {
+        Map<PartitionName, GroupPosition> changed = new HashMap<>(offsets);
         // After a stop, an offset may refer to records that the source does not have.
         changed.keySet()
                 .removeIf(
@@ -240,7 +240,7 @@ final class OffsetWriteBack {
     private CompletableFuture<Void> unlessForeign(
             String group,
             Moved moved,
-            Map<PartitionName, Committed> changed,
+            Map<PartitionName, GroupPosition> changed,
             Function<Map<PartitionName, Long>, CompletableFuture<Void>> step) {
         return onSource.offsets(group).thenCompose(current -> {
             findConflict(group, moved, changed, current);
@@ -249,7 +249,7 @@ final class OffsetWriteBack {
     }
 
     private void findConflict(
-            String group, Moved moved, Map<PartitionName, Committed> changed, Map<PartitionName, Long> current) {
+            String group, Moved moved, Map<PartitionName, GroupPosition> changed, Map<PartitionName, Long> current) {
         Map<SyncedOffsets.Key, SyncedOffset> foreign = new HashMap<>();
         changed.forEach((at, own) -> {
             if (current.containsKey(at) && !mayReplace(group, moved, at, current.get(at), own.offset())) {
@@ -269,7 +269,7 @@ final class OffsetWriteBack {
     }
 
     private CompletableFuture<Void> replace(
-            String group, Moved moved, Map<PartitionName, Committed> changed, Map<PartitionName, Long> current) {
+            String group, Moved moved, Map<PartitionName, GroupPosition> changed, Map<PartitionName, Long> current) {
         changed.forEach((at, own) -> {
             moved.expect(at, current.getOrDefault(at, -1L));
             moved.expect(at, own.offset());
@@ -288,7 +288,7 @@ final class OffsetWriteBack {
      * A source offset below the stored one counts as somebody else's rewind, so the stored one must follow each commit. Otherwise a reset between
      * two syncs would pass for an older commit. The group's next step waits only for the store of its own rewind.
      */
-    private CompletableFuture<Void> storeWritten(String group, Map<PartitionName, Committed> written) {
+    private CompletableFuture<Void> storeWritten(String group, Map<PartitionName, GroupPosition> written) {
         Map<SyncedOffsets.Key, SyncedOffset> lowered = new HashMap<>();
         written.forEach((at, own) -> {
             SyncedOffset last = synced.get(key(group, at));

@@ -3,7 +3,6 @@ package io.kagami.mirror.sync.offsets;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -96,12 +95,10 @@ public record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
             for (FinalLog log : logs.getOrDefault(at, List.of())) {
                 long passed = log.range().orElseThrow().highWatermark();
                 if (current.offset() >= log.mirroredEnd() && current.offset() < passed) {
-                    GroupPosition original =
-                            new GroupPosition(current.offset(), current.leaderEpoch(), current.metadata());
                     commits.add(
                             group,
                             new FencedOffset(
-                                    log.id(), log.action(), /* expected= */ current.offset(), passed, original, false),
+                                    log.id(), log.action(), /* expected= */ current.offset(), passed, current, false),
                             applied -> {});
                 }
             }

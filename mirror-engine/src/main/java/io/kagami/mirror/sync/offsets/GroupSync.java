@@ -15,7 +15,6 @@ import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.SyncedOffsets;
@@ -104,12 +103,12 @@ public final class GroupSync {
     /** One offset that was read from the source. */
     private record Item(SyncedOffsets.Key key, PartitionName at, GroupPosition source) {
         boolean isShare() {
-            return ShareState.isIn(source.metadata());
+            return source.isShare();
         }
 
         /** Empty ranges for any other group. */
         ShareState state() {
-            return ShareState.parse(source.offset(), source.metadata());
+            return source.shareState();
         }
     }
 
@@ -489,7 +488,7 @@ public final class GroupSync {
                     if (last == null
                             || last.state() == State.GONE
                             || last.sourceOffset() != value.offset()
-                            || ShareState.isIn(value.metadata())) {
+                            || value.isShare()) {
                         changed.add(at.topic());
                     }
                 });
@@ -574,7 +573,7 @@ public final class GroupSync {
         }
 
         private boolean hasOtherType(Item item, Standing standing) {
-            Committed own = standing.offsets().get(item.at());
+            GroupPosition own = standing.offsets().get(item.at());
             boolean other = own != null && own.isShare() != item.isShare();
             if (other) {
                 problems.failed(
@@ -776,7 +775,7 @@ public final class GroupSync {
 
         /** What a share group must have instead of its present state. It keeps what it has acknowledged here, unless it was reset on the source. */
         private Optional<ShareState> shareState(Item item, Standing standing, Verdict verdict, Position log) {
-            Committed own = standing.offsets().get(item.at());
+            GroupPosition own = standing.offsets().get(item.at());
             if (!item.isShare()
                     || own == null
                     || verdict.back()

@@ -45,8 +45,8 @@ class CutRowsTest {
 
     @Test
     void group() {
-        GroupOffsets group =
-                new GroupOffsets("a/\u00e4/" + "b".repeat(32_000), "t", true, Map.of(1, new GroupPosition(5, -1, "m")));
+        GroupOffsets group = new GroupOffsets(
+                "a/\u00e4/" + "b".repeat(32_000), "t", true, Map.of(1, GroupPosition.consumer(5, -1, "m")));
 
         assertThat(hex(CutRows.bytes(group))).isEqualTo("01" + "01" + "020a01" + "016d");
         assertThat(CutRows.groups(Map.of(CutRows.groupRow(group), CutRows.bytes(group))))

@@ -45,7 +45,7 @@ class StoredCutTest {
     }
 
     private static GroupOffsets group(String name, long offset) {
-        return new GroupOffsets(name, "t", true, Map.of(0, new GroupPosition(offset, -1, "")));
+        return new GroupOffsets(name, "t", true, Map.of(0, GroupPosition.consumer(offset, -1, "")));
     }
 
     private ProvenCut cut(long endOffset, GroupOffsets... groups) {

@@ -52,7 +52,9 @@ class GroupRulesTest {
         assertThat(verdict.commit()).as(what).isEqualTo(committed != null);
         if (committed != null) {
             assertThat(verdict.offset()).as(what).isEqualTo(committed);
-            assertThat(GroupRules.epoch(new GroupPosition(source, epoch, ""), verdict.offset(), LOG, o -> (int) o / 20))
+            assertThat(GroupPosition.consumer(source, epoch, "")
+                            .movedTo(verdict.offset(), LOG, o -> (int) o / 20)
+                            .leaderEpoch())
                     .as(what)
                     .isEqualTo(committedEpoch);
             assertThat(verdict.back()).as(what).isEqualTo(here != null && here > committed);
@@ -127,10 +129,12 @@ class GroupRulesTest {
                 .isEqualTo(verdict);
         int committedEpoch = !verdict.commit()
                 ? -1
-                : GroupRules.epoch(new GroupPosition(source, epoch, ""), verdict.offset(), log, offset -> {
-                    asked.set(offset);
-                    return 3;
-                });
+                : GroupPosition.consumer(source, epoch, "")
+                        .movedTo(verdict.offset(), log, offset -> {
+                            asked.set(offset);
+                            return 3;
+                        })
+                        .leaderEpoch();
         if (asked.get() >= 0) {
             assertThat(asked.get()).isBetween((long) start, (long) start + length - 1);
         }

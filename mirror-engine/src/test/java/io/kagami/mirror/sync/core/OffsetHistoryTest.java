@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class OffsetHistoryTest {
     private static GroupPosition at(long offset) {
-        return new GroupPosition(offset, 3, "at " + offset);
+        return GroupPosition.consumer(offset, 3, "at " + offset);
     }
 
     private static NavigableSet<Long> kept(Long... rounds) {

@@ -10,6 +10,7 @@ import io.kagami.mirror.config.EngineOptions;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.Settings;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.peer.PartitionLeaders;
@@ -18,7 +19,6 @@ import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalConfigs;
 import io.kagami.mirror.ports.LocalGroups;
-import io.kagami.mirror.ports.LocalGroups.Committed;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
@@ -109,8 +109,9 @@ class GroupComparisonTest {
         };
         assertThat(read(offsets)).isEmpty();
 
-        standings = () ->
-                Map.of("billing", new Standing(Set.of(), Map.of(new PartitionName("t", 0), new Committed(5, -1, ""))));
+        standings = () -> Map.of(
+                "billing",
+                new Standing(Set.of(), Map.of(new PartitionName("t", 0), GroupPosition.consumer(5, -1, ""))));
         assertThat(read(offsets)).extracting(GroupComparison.Row::offset).containsExactly(5L);
     }
 }

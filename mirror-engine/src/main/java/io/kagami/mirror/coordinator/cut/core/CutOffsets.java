@@ -3,7 +3,6 @@ package io.kagami.mirror.coordinator.cut.core;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.GroupPosition;
-import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -181,7 +180,7 @@ final class CutOffsets {
         pending.remove(write.key());
         // The offsets of share groups have no place in the log, and arrive in order.
         boolean newShareOffset = write.value() != null
-                && ShareState.isIn(write.value().metadata())
+                && write.value().isShare()
                 && offsets.containsKey(partition)
                 && !write.value().equals(offsets.get(partition).value());
         if (!offsets.containsKey(partition)

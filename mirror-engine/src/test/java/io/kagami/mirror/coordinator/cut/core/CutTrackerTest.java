@@ -53,7 +53,7 @@ class CutTrackerTest {
     @BeforeEach
     void start() {
         tracker.onOffsets(OFFSETS, 0, null, new TreeMap<>());
-        tracker.onFetched("g", Map.of(IN, new GroupPosition(1, -1, "")), Set.of());
+        tracker.onFetched("g", Map.of(IN, GroupPosition.consumer(1, -1, "")), Set.of());
     }
 
     private SourceEnds ends() {
@@ -131,7 +131,7 @@ class CutTrackerTest {
     }
 
     private static GroupPosition offset(long offset) {
-        return new GroupPosition(offset, -1, "");
+        return GroupPosition.consumer(offset, -1, "");
     }
 
     private static List<GroupOffsets> at(long offset, boolean transactional) {
@@ -255,7 +255,7 @@ class CutTrackerTest {
     void theSizeCountsLongMetadata() {
         settle();
         paused = OUT;
-        assertSizeCoversTheMemory(i -> transaction("id", new GroupPosition(2, -1, i + "x".repeat(30_000))));
+        assertSizeCoversTheMemory(i -> transaction("id", GroupPosition.consumer(2, -1, i + "x".repeat(30_000))));
     }
 
     @Test

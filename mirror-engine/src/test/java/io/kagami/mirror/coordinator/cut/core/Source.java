@@ -212,7 +212,7 @@ final class Source {
                     write(listed, changelog, ++count, null);
                 }
             }
-            OffsetRecord commit = new OffsetRecord(group(stage), input, new GroupPosition(to, -1, ""));
+            OffsetRecord commit = new OffsetRecord(group(stage), input, GroupPosition.consumer(to, -1, ""));
             write(listed, offsetsLog(stage), 0, commit);
             if (random.nextInt(15) == 0) {
                 state(Step.PREPARE_COMMIT, bumps ? epoch + 1 : epoch, listed);
