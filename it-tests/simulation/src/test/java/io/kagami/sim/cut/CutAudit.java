@@ -2,11 +2,13 @@ package io.kagami.sim.cut;
 
 import io.kagami.broker.core.cluster.ClusterImage;
 import io.kagami.broker.core.cluster.TopicImage;
+import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.ReplicaLog;
+import io.kagami.sim.source.Source;
 import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.NodeFiles;
 import java.nio.file.Files;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.ControlRecordType;
 
@@ -29,6 +33,8 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 public final class CutAudit {
     /** The cut's age is rounded, and passes from node to node. */
     private static final long AGE_SLACK_MS = 100;
+
+    private static final String INCLUDE = "topics.include";
 
     private final MirrorWorld world;
     private final Pipelines pipelines;
@@ -43,6 +49,22 @@ public final class CutAudit {
     private final boolean clocksJump;
 
     private long newestImage;
+    /** The names that the mirror has had, or that its filters have left out at some time. */
+    private final Set<String> accountedFor = new HashSet<>();
+
+    /** Whether {@code topics.include} has always selected new topics. */
+    private boolean selectsAll = true;
+
+    /** Null unless a passed check vouches for the next stop. */
+    private Promise promise;
+
+    /**
+     * What a passed check has stated.
+     *
+     * @param recordsUntilMs the failover keeps the records that were committed before this time
+     * @param offsetsUntilMs no group repeats the work that it had committed before this time
+     */
+    public record Promise(long recordsUntilMs, long offsetsUntilMs, boolean consistent) {}
 
     /** What has happened in a run. */
     public enum Fact {
@@ -76,6 +98,10 @@ public final class CutAudit {
 
         final Map<TopicPartition, Snapshot> released = new LinkedHashMap<>();
         final Map<String, Receipt> receipts = new TreeMap<>();
+        /** The source's topics that the mirror selects, but has not found yet. */
+        final List<Source.Topic> undiscovered = new ArrayList<>();
+
+        Promise promise;
         boolean judged;
 
         Stop(long id, long atMs, boolean consistent) {
@@ -111,14 +137,15 @@ public final class CutAudit {
             return;
         }
         newestImage = image.index();
-        for (String name : Pipelines.TOPICS) {
+        noteFilters(image.mirrors().get(MirrorWorld.MIRROR));
+        for (String name : pipelines.topics()) {
             TopicImage topic = image.topics().get(name);
+            if (topic != null) {
+                accountedFor.add(name);
+            }
             boolean follows = topic == null || topic.mirrored();
             if (!Boolean.FALSE.equals(mirrored.put(name, follows)) && !follows) {
-                Stop stop = stops.computeIfAbsent(
-                        topic.desiredIndex(),
-                        id -> new Stop(
-                                id, world.nowMs(), topic.role().lastStop().isConsistent()));
+                Stop stop = stops.computeIfAbsent(topic.desiredIndex(), id -> newStop(image, topic));
                 stop.topics.add(topic);
                 if (stop.consistent) {
                     facts.add(Fact.ACCEPTED);
@@ -135,6 +162,34 @@ public final class CutAudit {
                 }
             }
         }
+    }
+
+    private void noteFilters(MirrorSpec spec) {
+        if (spec != null) {
+            accountedFor.addAll(
+                    List.of(spec.configs().getOrDefault(Churn.EXCLUDE, "").split(",")));
+        }
+        selectsAll &= spec == null
+                ? stops.isEmpty()
+                : world.configs.get(INCLUDE).equals(spec.configs().get(INCLUDE));
+    }
+
+    private Stop newStop(ClusterImage image, TopicImage first) {
+        Stop stop = new Stop(
+                first.desiredIndex(), world.nowMs(), first.role().lastStop().isConsistent());
+        stop.promise = promise;
+        pipelines.churn.names().stream()
+                .filter(name -> selectsAll
+                        && !accountedFor.contains(name)
+                        && !image.topics().containsKey(name))
+                .flatMap(name -> Stream.ofNullable(world.source.topics.get(name)))
+                .forEach(stop.undiscovered::add);
+        return stop;
+    }
+
+    /** The following stops must keep the promise. */
+    public void expect(Promise stated) {
+        promise = stated;
     }
 
     private boolean isCurrent(Stop stop, String name) {
@@ -203,11 +258,38 @@ public final class CutAudit {
         found.replaceAll((partition, snapshot) -> snapshot.withoutGap(
                 stop.receipts.get(partition.topic()).partitions().get(partition.partition())));
         found.replaceAll((partition, snapshot) -> afterPurges(stop, partition, snapshot));
-        Verdicts verdicts = new Verdicts(pipelines, found);
+        Verdicts verdicts = new Verdicts(pipelines, found, output -> isInScope(stop, output));
+        if (stop.promise != null) {
+            judgePromise(stop, verdicts);
+        }
         stop.claim().ifPresent(cut -> judgeCut(stop, cut, verdicts));
         stop.receipts.values().stream()
                 .filter(receipt -> receipt.maySkip().isEmpty())
                 .forEach(receipt -> judgeCoverage(stop, receipt, verdicts));
+    }
+
+    /** A topic that the source has deleted counts only as far as it was copied. */
+    private boolean isInScope(Stop stop, Unit.Output output) {
+        boolean stopped =
+                stop.topics.stream().anyMatch(topic -> topic.sourceTopicId().equals(output.topic.id));
+        return stop.undiscovered.contains(output.topic)
+                || (stopped
+                        && (pipelines.churn.exists(output.topic)
+                                || stop.before.getOrDefault(output.partition, List.of()).stream()
+                                        .anyMatch(batch -> batch.next() > output.offset)));
+    }
+
+    private void judgePromise(Stop stop, Verdicts verdicts) {
+        List<Unit.Output> lost = verdicts.lostBefore(stop.promise.recordsUntilMs())
+                .filter(output -> pipelines.churn.exists(output.topic))
+                .toList();
+        List<Unit> repeated =
+                verdicts.repeatedBefore(stop.promise.offsetsUntilMs()).toList();
+        world.auditor.require(
+                lost.isEmpty() && repeated.isEmpty() && stop.claim().isPresent() == stop.promise.consistent(),
+                Invariant.STORED_FAILOVER,
+                () -> "Despite " + stop.promise + ", the failover loses " + lost + ", repeats " + repeated
+                        + " and has the cut " + stop.claim());
     }
 
     /** A cut excuses only the gaps that the group has passed. After any other stop, the work that the group skips in a gap needs a warning. */

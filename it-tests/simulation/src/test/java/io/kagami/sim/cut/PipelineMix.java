@@ -14,6 +14,7 @@ import java.util.random.RandomGenerator;
  * @param purgesMs the same for the deletion of consumed records from the repartition topic
  * @param retentionMs of the input and the output, which only the destination enforces; -1 for none
  * @param overflows whether the producers' epochs are nearly used up
+ * @param churns whether the source has the {@link Churn} too
  */
 public record PipelineMix(
         List<Integer> versions,
@@ -25,10 +26,11 @@ public record PipelineMix(
         int compactsMs,
         int purgesMs,
         int retentionMs,
-        boolean overflows) {
+        boolean overflows,
+        boolean churns) {
 
     /** @param slowdown multiplies the pauses, so that a long run stays small */
-    public static PipelineMix draw(RandomGenerator random, int slowdown) {
+    public static PipelineMix draw(RandomGenerator random, int slowdown, boolean churns) {
         return new PipelineMix(
                 pick(random, List.of(List.of(1), List.of(2), List.of(1, 2))),
                 slowdown * pick(random, List.of(300, 700)),
@@ -39,12 +41,13 @@ public record PipelineMix(
                 pick(random, List.of(0, 1_500, 6_000)),
                 pick(random, List.of(0, 1_500, 6_000)),
                 pick(random, List.of(-1, -1, 3_000, 8_000)),
-                random.nextInt(4) == 0);
+                random.nextInt(4) == 0,
+                churns);
     }
 
     /** For a scenario: nothing on the source removes records. */
     static PipelineMix steady(int version, int retentionMs) {
-        return new PipelineMix(List.of(version), 300, 200, 60, 0.05, 0.1, 0, 0, retentionMs, false);
+        return new PipelineMix(List.of(version), 300, 200, 60, 0.05, 0.1, 0, 0, retentionMs, false, false);
     }
 
     static <T> T pick(RandomGenerator random, List<T> choices) {

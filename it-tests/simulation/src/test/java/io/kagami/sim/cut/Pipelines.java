@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import java.util.function.IntSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -53,12 +54,15 @@ public final class Pipelines {
     private static final int KEYS = 6;
     private static final int POLL_RECORDS_MAX = 6;
     private static final int CRASH_MS_MAX = 1_200;
+    private static final int CHECKPOINT_MS_MAX = 8_000;
     private static final long FIRST_PRODUCER_ID = 60_000;
 
     public static final List<TopicPartition> PARTITIONS = TOPICS.stream()
             .flatMap(topic ->
                     IntStream.range(0, partitions(topic)).mapToObj(number -> new TopicPartition(topic, number)))
             .toList();
+
+    public final Churn churn;
 
     private final PipelineMix mix;
     private final MirrorWorld world;
@@ -102,6 +106,10 @@ public final class Pipelines {
         transactions.duplicates = mix.duplicates();
         transactions.withdrawals = mix.mishaps() / 4;
         TOPICS.forEach(this::create);
+        this.churn = new Churn(world, random);
+        if (mix.churns()) {
+            startChurnedApplications();
+        }
         TransactionalId feeder = register("feeder");
         repeat(feeder::initialize, () -> 2 * mix.pauseMsMax(), () -> feed(feeder));
         TransactionalId notifier = register("notifier");
@@ -117,6 +125,23 @@ public final class Pipelines {
         if (mix.purgesMs() > 0) {
             repeat(() -> {}, () -> 2 * mix.purgesMs(), this::purge);
         }
+    }
+
+    private void startChurnedApplications() {
+        churn.begin();
+        source.groups.streamsGroups.add(COUNTER);
+        TransactionalId booker = register("booker");
+        repeat(booker::initialize, mix::pauseMsMax, () -> book(booker, mix.openMsMax()));
+        if (random.nextBoolean()) {
+            TransactionalId job = register("job");
+            repeat(job::initialize, mix::pauseMsMax, () -> book(job, CHECKPOINT_MS_MAX));
+        }
+        repeat(() -> {}, mix::pauseMsMax, () -> churn.any(Churn.Kind.PLAIN).ifPresent(this::writePlain));
+    }
+
+    /** The fixed topics, and every name that the churn has used. */
+    public List<String> topics() {
+        return Stream.concat(TOPICS.stream(), churn.names().stream()).toList();
     }
 
     private static int partitions(String topic) {
@@ -163,9 +188,14 @@ public final class Pipelines {
         });
     }
 
+    /** No application begins another step. */
+    public void pause() {
+        held = true;
+    }
+
     /** Returns when every application has finished its step, and every transaction is complete. */
     public void hold() {
-        held = true;
+        pause();
         world.await("the pipelines", () -> busy == 0);
         producers.forEach(TransactionalId::awaitCompletion);
     }
@@ -204,8 +234,12 @@ public final class Pipelines {
         return units.get(units.size() - 1);
     }
 
+    private Output add(Unit unit, String topic, String key) {
+        return add(unit, topic, random.nextInt(source.logs(topic).size()), key);
+    }
+
     private Output add(Unit unit, String topic, int partition, String key) {
-        Output output = new Output("r" + outputs.size(), unit, new TopicPartition(topic, partition), key);
+        Output output = new Output("r" + outputs.size(), unit, source.topics.get(topic), partition, key);
         outputs.put(output.name, output);
         unit.outputs.add(output);
         return output;
@@ -221,15 +255,19 @@ public final class Pipelines {
 
     /** The chain's input comes with and without transactions, and its output topic has a plain writer too. */
     private void writePlain() {
-        String topic = PipelineMix.pick(random, List.of(INPUT, INPUT, TICKS, TICKS, OUTPUT));
-        write(add(begin(null, null), topic, random.nextInt(partitions(topic)), anyKey()));
+        writePlain(PipelineMix.pick(random, List.of(INPUT, INPUT, TICKS, TICKS, OUTPUT)));
+    }
+
+    private void writePlain(String topic) {
+        Unit unit = begin(null, null);
+        write(add(unit, topic, anyKey()));
+        unit.doneAtMs = world.nowMs();
     }
 
     /** A retry can repeat the record. */
     private void write(Output output) {
         for (long offset = -1; offset < 0; ) {
-            offset = target.writeAndWait(
-                    log(output.partition), MemoryRecords.withRecords(Compression.NONE, encode(output)));
+            offset = target.writeAndWait(output.log(), MemoryRecords.withRecords(Compression.NONE, encode(output)));
             output.offset = offset < 0 ? output.offset : offset;
         }
     }
@@ -245,18 +283,37 @@ public final class Pipelines {
     /** These transactions depend on no input, so only their order in {@link #OUTPUT} ties them to the chain. */
     private void announce(TransactionalId notifier) {
         Unit unit = begin(notifier, null);
-        add(unit, OUTPUT, 0, anyKey());
+        add(unit, OUTPUT, anyKey());
         add(unit, TICKS, 0, anyKey());
         finish(notifier, unit);
+    }
+
+    /** Ties churned topics to each other, and in some short transactions to the chain's output. */
+    private void book(TransactionalId producer, int openMsMax) {
+        Unit unit = begin(producer, null);
+        for (int left = 2; left > 0; left--) {
+            churn.any(Churn.Kind.TRANSACTIONAL).ifPresent(topic -> add(unit, topic, anyKey()));
+        }
+        if (unit.outputs.isEmpty() || (openMsMax < CHECKPOINT_MS_MAX && random.nextInt(3) == 0)) {
+            add(unit, OUTPUT, anyKey());
+        }
+        finish(producer, unit, openMsMax);
     }
 
     private void copy() {
         Unit unit = begin(null, COPIER);
         TopicPartition input = new TopicPartition(TICKS, 0);
-        poll(unit, input).forEach(record -> write(add(unit, COPIES, 0, record.name)));
+        poll(unit, input)
+                .forEach(record -> write(add(
+                        unit,
+                        churn.any(Churn.Kind.PLAIN)
+                                .filter(topic -> random.nextBoolean())
+                                .orElse(COPIES),
+                        record.name)));
         if (!unit.offsets.isEmpty()) {
             source.groups.commit(COPIER, TICKS, 0, unit.offsets.get(input), -1);
         }
+        unit.doneAtMs = world.nowMs();
     }
 
     long committed(String group, TopicPartition partition) {
@@ -341,7 +398,7 @@ public final class Pipelines {
                         && totals.containsKey(input.key)) {
                     unit.inputs.add(totals.get(input.key));
                 }
-                add(unit, OUTPUT, 0, input.key);
+                add(unit, OUTPUT, input.key);
             }
         }
         tasks.forEach(task -> task.running = true);
@@ -355,24 +412,29 @@ public final class Pipelines {
         }
     }
 
-    /** Sends the unit's records and offsets, and ends its transaction. */
     private void finish(TransactionalId producer, Unit unit) {
+        finish(producer, unit, mix.openMsMax());
+    }
+
+    /** Sends the unit's records and offsets, and ends its transaction. It aborts if a topic was deleted before the last write. */
+    private void finish(TransactionalId producer, Unit unit, int openMsMax) {
         unit.outputs.stream()
                 .collect(Collectors.groupingBy(output -> output.partition, LinkedHashMap::new, Collectors.toList()))
                 .forEach((partition, batch) -> {
                     long offset = producer.send(
                             partition,
-                            log(partition),
+                            batch.get(0).log(),
                             batch.stream().map(this::encode).toArray(SimpleRecord[]::new));
                     for (Output output : batch) {
                         output.offset = offset++;
                     }
                 });
+        boolean sent = unit.outputs.stream().allMatch(output -> churn.exists(output.topic));
         if (mishap(0.5)) {
             TopicPartition unused = new TopicPartition(PipelineMix.pick(random, List.of(REPARTITION, OUTPUT)), 0);
             producer.add(unused, log(unused));
         }
-        world.world.sleep(random.nextInt(mix.openMsMax()));
+        world.world.sleep(random.nextInt(openMsMax));
         if (unit.group != null) {
             producer.sendOffsets(unit.group, unit.offsets);
         }
@@ -380,7 +442,7 @@ public final class Pipelines {
             world.world.sleep(random.nextInt(CRASH_MS_MAX));
             producer.initialize();
         } else {
-            producer.end(!mishap(1));
+            producer.end(!mishap(1) && sent);
         }
     }
 

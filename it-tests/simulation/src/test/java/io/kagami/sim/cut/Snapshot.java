@@ -25,6 +25,9 @@ import org.apache.kafka.common.record.internal.Record;
  * @param offsets by group
  */
 record Snapshot(long startOffset, List<Record> visible, Map<String, Long> offsets) {
+    /** A partition that the destination does not have. */
+    static final Snapshot ABSENT = new Snapshot(0, List.of(), Map.of());
+
     private static final long PATIENCE_MS = 120_000;
 
     /** From the auditor's copies of the logs. Empty while one of them may be outdated. */

@@ -1,5 +1,7 @@
 package io.kagami.sim.cut;
 
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.TransactionalId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -25,21 +27,32 @@ final class Unit {
     /** The offsets that it commits. */
     final Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
 
+    /** When a step without a transaction was done. */
+    long doneAtMs = Long.MAX_VALUE;
+
     /** One record. Its value is its name. */
     static final class Output {
         final String name;
         final Unit unit;
         final TopicPartition partition;
+        /** A later topic can have the same name. */
+        final Source.Topic topic;
+
         final String key;
 
         /** -1 until it is acknowledged or consumed. */
         long offset = -1;
 
-        Output(String name, Unit unit, TopicPartition partition, String key) {
+        Output(String name, Unit unit, Source.Topic topic, int partition, String key) {
             this.name = name;
             this.unit = unit;
-            this.partition = partition;
+            this.topic = topic;
+            this.partition = new TopicPartition(topic.name, partition);
             this.key = key;
+        }
+
+        SourceLog log() {
+            return topic.partitions.get(partition.partition());
         }
 
         @Override
@@ -52,6 +65,11 @@ final class Unit {
         this.name = name;
         this.transaction = transaction;
         this.group = group;
+    }
+
+    /** {@link Long#MAX_VALUE} until all its records, offsets and markers are written. */
+    long completedAtMs() {
+        return transaction == null ? doneAtMs : transaction.completedAtMs();
     }
 
     /** Whether a {@code read_committed} consumer of the source gets its records. */

@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.Record;
@@ -15,6 +16,7 @@ import org.apache.kafka.common.record.internal.Record;
 final class Verdicts {
     private final Pipelines pipelines;
     private final Map<TopicPartition, Snapshot> found;
+    private final Predicate<Output> inScope;
     private final Set<Output> visible = new HashSet<>();
 
     /** By key, the record from which an application restores its state. */
@@ -26,7 +28,9 @@ final class Verdicts {
     private final Map<Unit, String> dropped = new HashMap<>();
     private final List<String> faults = new ArrayList<>();
 
-    Verdicts(Pipelines pipelines, Map<TopicPartition, Snapshot> found) {
+    /** @param inScope the records that count as missing unless they are found, also if their whole partition is missing */
+    Verdicts(Pipelines pipelines, Map<TopicPartition, Snapshot> found, Predicate<Output> inScope) {
+        this.inScope = inScope;
         this.pipelines = pipelines;
         this.found = found;
         found.forEach((partition, snapshot) -> snapshot.visible().forEach(record -> onVisible(partition, record)));
@@ -64,6 +68,24 @@ final class Verdicts {
                                 output -> !output.partition.topic().equals(Pipelines.CHANGELOG) && isMissing(output)));
     }
 
+    /** The missing records of the steps that were complete before that time. As above, a changelog does not count. */
+    Stream<Output> lostBefore(long atMs) {
+        return completeBefore(atMs)
+                .flatMap(unit -> unit.outputs.stream())
+                .filter(output -> !output.partition.topic().equals(Pipelines.CHANGELOG) && isMissing(output));
+    }
+
+    /** The steps that were complete before that time, and whose input their group reads again. */
+    Stream<Unit> repeatedBefore(long atMs) {
+        return completeBefore(atMs).filter(unit -> unit.offsets.entrySet().stream()
+                .anyMatch(each -> found.containsKey(each.getKey())
+                        && found.get(each.getKey()).position(unit.group) < each.getValue()));
+    }
+
+    private Stream<Unit> completeBefore(long atMs) {
+        return pipelines.units().stream().filter(unit -> unit.isCommitted() && unit.completedAtMs() < atMs);
+    }
+
     private boolean hasPassed(String group, TopicPartition partition, long offset) {
         long position = found.get(partition).position(group);
         return position >= offset && !isExpired(partition, position);
@@ -94,9 +116,9 @@ final class Verdicts {
 
     /** Not if it is deleted, or if compaction may have replaced it by a visible record. */
     private boolean isMissing(Output output) {
-        Snapshot snapshot = found.get(output.partition);
+        Snapshot snapshot = found.getOrDefault(output.partition, Snapshot.ABSENT);
         Output restored = output.partition.topic().equals(Pipelines.CHANGELOG) ? state.get(output.key) : null;
-        return snapshot != null
+        return inScope.test(output)
                 && !visible.contains(output)
                 && output.offset >= snapshot.startOffset()
                 && (restored == null || restored.offset < output.offset);

@@ -1,6 +1,7 @@
 package io.kagami.sim.lifecycle;
 
 import io.kagami.sim.client.Records;
+import io.kagami.sim.client.StreamsMember;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.world.Invariant;
@@ -15,7 +16,6 @@ import org.apache.kafka.common.record.internal.Record;
 
 /** A {@code read_committed} group that resumes at its committed offset on the cluster that has the topic's applications. */
 final class Group {
-    static final String ID = "g";
 
     final Applications applications;
     private final LifecycleWorld world;
@@ -31,6 +31,14 @@ final class Group {
         this.world = world;
         this.history = history;
         this.traffic = traffic;
+        if (world.mix.has(Mix.Option.STREAMS)) {
+            LifecycleWorld.TOPICS.forEach(topic -> world.source.groups.streamsGroups.add(id(world, topic)));
+        }
+    }
+
+    /** A streams application moves with all its topics, so each topic has its own. */
+    static String id(LifecycleWorld world, String topic) {
+        return world.mix.has(Mix.Option.STREAMS) ? "streams-" + topic : "g";
     }
 
     void step(TopicPartition partition) {
@@ -53,16 +61,29 @@ final class Group {
         long end = Math.min(log.shown(), log.firstUnstable);
         process(
                 partition,
-                world.offsetOnSource(ID, partition),
+                world.offsetOnSource(id(world, partition.topic()), partition),
                 new TreeMap<>(world.visibleOnSource(partition).headMap(end)),
                 "the source");
-        world.source.groups.commit(ID, partition.topic(), partition.partition(), end, -1);
+        world.source.groups.commit(id(world, partition.topic()), partition.topic(), partition.partition(), end, -1);
     }
 
+    /** A member joins for each step, so that a handover can succeed. */
     void consumeOnKagami(TopicPartition partition) {
         int starts = history.starts(partition.topic());
+        if (world.mix.has(Mix.Option.STREAMS)) {
+            StreamsMember member = new StreamsMember(applications.client, id(world, partition.topic()));
+            consume(partition, starts, StreamsMember.ID, member.join(partition));
+            member.leave();
+            world.outcomes.accept(Outcome.STREAMS_TASK);
+        } else {
+            consume(partition, starts, "", -1);
+        }
+    }
+
+    private void consume(TopicPartition partition, int starts, String member, int memberEpoch) {
+        String id = id(world, partition.topic());
         long askedAtMs = world.nowMs();
-        long committed = applications.committed(ID, partition.topic(), partition.partition());
+        long committed = applications.committed(id, partition.topic(), partition.partition());
         long end = applications.records.offset(partition, Records.LATEST, IsolationLevel.READ_COMMITTED);
         List<Record> visible = applications.records.consume(partition, 0, end);
         if (history.starts(partition.topic()) != starts) {
@@ -80,7 +101,7 @@ final class Group {
                                 + committed));
         process(partition, committed, LifecycleWorld.names(visible), "Kagami");
         try {
-            applications.commit(ID, partition.topic(), partition.partition(), end);
+            applications.commit(id, member, memberEpoch, partition.topic(), partition.partition(), end);
         } finally {
             if (history.starts(partition.topic()) != starts) {
                 unjudged.add(partition);

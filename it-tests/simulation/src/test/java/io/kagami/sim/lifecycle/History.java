@@ -74,7 +74,7 @@ final class History {
             this.copied = Map.copyOf(copied);
             this.source = partitions.stream().map(world::visibleOnSource).toList();
             this.groupOffsets = partitions.stream()
-                    .map(partition -> world.offsetOnSource(Group.ID, partition))
+                    .map(partition -> world.offsetOnSource(Group.id(world, topic.name()), partition))
                     .toList();
         }
     }

@@ -1,9 +1,11 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.protocol.MirrorOperation;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.mirror.Applications;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -15,6 +17,7 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 /** Writes to Kagami in every role of a topic. It retries as a client does, and restarts after any other error. */
 final class KagamiProducer {
     private static final int OPEN_MS_MAX = 500;
+    private static final int HANDOVER_MS_MAX = 15_000;
 
     final Applications applications;
     private final LifecycleWorld world;
@@ -97,6 +100,17 @@ final class KagamiProducer {
         }
     }
 
+    /** The transaction then ends during the handover, or outlasts its timeout. */
+    private void awaitHandover() {
+        BooleanSupplier handsOver = () -> world.isRunning(MirrorOperation.Kind.HANDOVER);
+        if (world.simulated.scheduler().awaitUntil(HANDOVER_MS_MAX, handsOver)) {
+            world.outcomes.accept(Outcome.TRANSACTION_IN_HANDOVER);
+            world.simulated
+                    .scheduler()
+                    .awaitUntil(world.random.nextInt(HANDOVER_MS_MAX), () -> !handsOver.getAsBoolean());
+        }
+    }
+
     private void transact(Write write) {
         int starts = history.starts(write.partition.topic());
         Applications.Transaction open = applications.begin(
@@ -107,6 +121,9 @@ final class KagamiProducer {
             history.onTransactional(write, open.firstOffset());
         }
         world.simulated.sleep(world.random.nextInt(OPEN_MS_MAX));
+        if (world.mix.has(Mix.Option.LONG_TRANSACTIONS) && world.role(write.partition.topic()) == Role.PUSHED) {
+            awaitHandover();
+        }
         write.committable = world.random.nextBoolean();
         applications.end(open, write.committable);
         if (write.committable) {

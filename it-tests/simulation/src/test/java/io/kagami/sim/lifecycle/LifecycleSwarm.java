@@ -121,7 +121,7 @@ final class LifecycleSwarm {
     private static long run(long seed, boolean brief, Consumer<Outcome> outcomes, CutTally tally) {
         return World.run(seed, simulated -> {
             RandomGenerator random = simulated.scheduler().newRandom();
-            Mix mix = brief ? Mix.drawBrief(random) : Mix.draw(seed, random);
+            Mix mix = brief ? Mix.drawBrief(random, random.nextBoolean()) : Mix.draw(seed, random);
             simulated.describe(mix.toString());
             LifecycleSwarm swarm = new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcomes), brief);
             if (brief) {
@@ -137,6 +137,7 @@ final class LifecycleSwarm {
         List<String> facts = new ArrayList<>(commands.cutOrders.facts);
         if (world.cutAudit != null) {
             world.cutAudit.facts().forEach(fact -> facts.add(fact.name()));
+            world.pipelines.churn.changes().forEach(change -> facts.add("churn: " + change));
         }
         if (facts.contains(CutAudit.Fact.CUT.name())) {
             world.outcomes.accept(Outcome.CUT);
@@ -234,6 +235,9 @@ final class LifecycleSwarm {
         }
         faults.corruption().audit();
         mistakes.ifPresent(Mistakes::check);
+        if (world.oldNode != null && world.isUpgraded()) {
+            world.outcomes.accept(Outcome.UPGRADE);
+        }
     }
 
     private void startApplications() {
@@ -268,6 +272,12 @@ final class LifecycleSwarm {
         world.mirror.run(random.nextInt(STEP_MS_MAX));
         startSourceFault();
         evictFiles();
+        if (brief || random.nextInt(3) == 0) {
+            world.churn();
+        }
+        if (!world.isUpgraded() && random.nextInt(brief ? 2 * BRIEF_STEPS : STEPS / 2) == 0) {
+            faults.kill(world.oldNode.node());
+        }
         Order order = draw();
         if (brief) {
             commands.start(order);

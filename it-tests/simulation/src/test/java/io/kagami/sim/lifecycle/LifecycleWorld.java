@@ -1,11 +1,13 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.broker.core.cluster.Registration;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.sim.client.ReadCommitted;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.cut.CutAudit;
 import io.kagami.sim.cut.Pipelines;
+import io.kagami.sim.fault.LateFollowers;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.runtime.Hooks;
 import io.kagami.sim.runtime.Probe;
@@ -14,6 +16,7 @@ import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.Transactions;
 import io.kagami.sim.world.Invariant;
+import io.kagami.sim.world.OldNode;
 import io.kagami.sim.world.World;
 import java.util.ArrayList;
 import java.util.List;
@@ -46,6 +49,9 @@ final class LifecycleWorld {
     final Pipelines pipelines;
 
     final CutAudit cutAudit;
+    /** Null unless the seed begins with one. */
+    final OldNode oldNode;
+
     final Random random;
     final Consumer<Outcome> outcomes;
 
@@ -60,7 +66,15 @@ final class LifecycleWorld {
         this.simulated = simulated;
         this.mix = mix;
         this.outcomes = outcomes;
+        this.oldNode = mix.has(Mix.Option.OLD_NODE) ? new OldNode(simulated) : null;
         this.mirror = new MirrorWorld(simulated, mix.nodes(), mix.serverSettings());
+        require(
+                isUpgraded() == (oldNode == null),
+                Invariant.METADATA,
+                () -> "The cluster begins with the wrong version");
+        if (mix.has(Mix.Option.LATE_FOLLOWERS)) {
+            LateFollowers.start(simulated, () -> outcomes.accept(Outcome.LATE_FOLLOWER));
+        }
         this.source = mirror.source;
         this.target = new Target(source);
         this.transactions = new Transactions(source);
@@ -87,7 +101,22 @@ final class LifecycleWorld {
     List<String> topics() {
         return pipelines == null
                 ? TOPICS
-                : Stream.concat(TOPICS.stream(), Pipelines.TOPICS.stream()).toList();
+                : Stream.concat(
+                                TOPICS.stream(),
+                                pipelines.topics().stream()
+                                        .filter(name -> Pipelines.TOPICS.contains(name) || role(name) != Role.ABSENT))
+                        .toList();
+    }
+
+    /** Changes a topic, if the seed has the churn. */
+    void churn() {
+        if (pipelines != null && mix.pipelines().churns()) {
+            attempt(pipelines.churn::step);
+        }
+    }
+
+    boolean isUpgraded() {
+        return mirror.auditor.image().brokers().metadataVersion() == Registration.VERSION;
     }
 
     /** Draws the options that choose how a failover treats offsets. */

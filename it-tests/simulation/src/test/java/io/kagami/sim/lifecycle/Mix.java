@@ -1,5 +1,6 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.sim.client.StreamsMember;
 import io.kagami.sim.cut.PipelineMix;
 import io.kagami.sim.cut.Pipelines;
 import io.kagami.sim.fault.Corruption;
@@ -47,7 +48,18 @@ record Mix(
         boolean keepsCut,
         PipelineMix pipelines,
         boolean copiesAcknowledgements,
-        boolean mistakes) {
+        boolean mistakes,
+        Set<Option> options) {
+    enum Option {
+        /** One node has the previous metadata version until it restarts. */
+        OLD_NODE,
+        /** The group uses the streams protocol. */
+        STREAMS,
+        /** A truncation delays a follower. */
+        LATE_FOLLOWERS,
+        /** A transaction on a pushed topic stays open until a handover is under way. */
+        LONG_TRANSACTIONS
+    }
 
     /** What a brief seed does before its failover. Some of these commands cost the cut. */
     private static final List<Command> BRIEF = List.of(
@@ -74,6 +86,7 @@ record Mix(
             commands.addAll(Collections.nCopies(pick(random, List.of(1, 1, 1, 6)), command));
         }
         boolean hasPipelines = random.nextInt(4) == 0;
+        boolean mistakes = !hasPipelines && seed % 8 == 0;
         return new Mix(
                 nodes,
                 nodes == 1 ? 1 : pick(random, List.of(1, 2)),
@@ -90,13 +103,15 @@ record Mix(
                 random.nextBoolean(),
                 pick(random, List.of(3_000, 600_000)),
                 hasPipelines || random.nextInt(3) == 0,
-                hasPipelines ? PipelineMix.draw(random, 4) : null,
+                hasPipelines ? PipelineMix.draw(random, 4, random.nextInt(4) > 0) : null,
                 random.nextBoolean(),
-                !hasPipelines && seed % 8 == 0);
+                mistakes,
+                // The previous version does not protect the last copy.
+                drawOptions(random, !mistakes));
     }
 
     /** For a seed that spends its time before and during a failover of the whole mirror. */
-    static Mix drawBrief(RandomGenerator random) {
+    static Mix drawBrief(RandomGenerator random, boolean churns) {
         int nodes = pick(random, List.of(1, 1, 3));
         List<Command> commands = new ArrayList<>(BRIEF);
         if (random.nextInt(3) == 0) {
@@ -116,9 +131,10 @@ record Mix(
                 random.nextBoolean(),
                 pick(random, List.of(3_000, 600_000)),
                 true,
-                PipelineMix.draw(random, 1),
+                PipelineMix.draw(random, 1, churns),
                 random.nextBoolean(),
-                false);
+                false,
+                drawOptions(random, true));
     }
 
     /** For a seed that spends its time on the source's mistakes. */
@@ -145,7 +161,18 @@ record Mix(
                 random.nextInt(5) == 0,
                 null,
                 false,
-                true);
+                true,
+                drawOptions(random, false));
+    }
+
+    private static Set<Option> drawOptions(RandomGenerator random, boolean mayBeOld) {
+        return Set.copyOf(some(random, Option.values()).stream()
+                .filter(option -> option != Option.OLD_NODE || (mayBeOld && random.nextBoolean()))
+                .toList());
+    }
+
+    boolean has(Option option) {
+        return options.contains(option);
     }
 
     static <T> T pick(RandomGenerator random, List<T> choices) {
@@ -169,6 +196,7 @@ record Mix(
                 "mirror.state.topic.num.partitions",
                 "1"));
         settings.putAll(ShareQueue.SETTINGS);
+        settings.putAll(StreamsMember.SETTINGS);
         if (faults.contains(Fault.CORRUPTION) || faults.contains(Fault.SCRUB)) {
             settings.putAll(Corruption.SETTINGS);
         }

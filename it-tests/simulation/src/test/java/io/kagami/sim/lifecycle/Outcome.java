@@ -12,6 +12,11 @@ enum Outcome {
     PASSED_CHECK,
     REMEDY,
     SHARE_ACKNOWLEDGEMENT,
+    STREAMS_TASK,
+    /** The node with the previous metadata version has restarted. */
+    UPGRADE,
+    TRANSACTION_IN_HANDOVER,
+    LATE_FOLLOWER,
     JOURNAL_APPEND,
     BACKLOG_APPEND,
     /** A follower has fetched a backlog from the memory of its leader. */

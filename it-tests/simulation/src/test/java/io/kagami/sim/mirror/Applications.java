@@ -132,7 +132,13 @@ public final class Applications {
 
     /** Commits without membership, and with empty metadata. */
     public void commit(String group, String topic, int partition, long offset) {
+        commit(group, "", -1, topic, partition, offset);
+    }
+
+    public void commit(String group, String member, int memberEpoch, String topic, int partition, long offset) {
         var request = new OffsetCommitRequestData()
+                .setMemberId(member)
+                .setGenerationIdOrMemberEpoch(memberEpoch)
                 .setGroupId(group)
                 .setTopics(List.of(new OffsetCommitRequestData.OffsetCommitRequestTopic()
                         .setName(topic)

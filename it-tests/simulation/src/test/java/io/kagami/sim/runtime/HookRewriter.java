@@ -31,7 +31,7 @@ final class HookRewriter extends ClassVisitor {
         MethodVisitor method = super.visitMethod(access, name, descriptor, signature, thrown);
         for (Probe probe : Probe.values()) {
             if (probe.type.equals(type) && probe.method.equals(name)) {
-                method = new Returns(probe, method);
+                method = new Returns(probe, probe == Probe.REGISTRATION ? new Version(method) : method);
             }
         }
         for (Threshold threshold : Threshold.values()) {
@@ -69,6 +69,21 @@ final class HookRewriter extends ClassVisitor {
                         false);
             }
             super.visitInsn(opcode);
+        }
+    }
+
+    /** The metadata version is the last argument of a registration's constructor. */
+    private static final class Version extends MethodVisitor {
+        Version(MethodVisitor next) {
+            super(Opcodes.ASM9, next);
+        }
+
+        @Override
+        public void visitMethodInsn(int opcode, String owner, String name, String descriptor, boolean isInterface) {
+            if (owner.endsWith("/Registration") && name.equals("<init>")) {
+                super.visitMethodInsn(Opcodes.INVOKESTATIC, HOOKS, "metadataVersion", "(I)I", false);
+            }
+            super.visitMethodInsn(opcode, owner, name, descriptor, isInterface);
         }
     }
 

@@ -3,12 +3,15 @@ package io.kagami.sim.runtime;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
+import java.util.function.IntUnaryOperator;
 
 /** The probes and thresholds of one simulation. {@link HookRewriter} makes the product call the static methods. */
 public final class Hooks {
 
     private final Map<Probe, BiConsumer<Object, Object>> watchers = new EnumMap<>(Probe.class);
     private final Map<Threshold, Integer> thresholds = new EnumMap<>(Threshold.class);
+
+    private IntUnaryOperator versions = IntUnaryOperator.identity();
 
     Hooks() {
         // Each start of a node would otherwise allocate the full size.
@@ -23,6 +26,16 @@ public final class Hooks {
     /** The first value counts. */
     public void lower(Threshold threshold, int value) {
         thresholds.putIfAbsent(threshold, value);
+    }
+
+    /** The function replaces the metadata version that a starting node registers. It runs in that node's main task, and may wait. */
+    public void replaceVersions(IntUnaryOperator replacement) {
+        versions = replacement;
+    }
+
+    public static int metadataVersion(int original) {
+        Scheduler scheduler = Scheduler.current();
+        return scheduler == null ? original : scheduler.hooks().versions.applyAsInt(original);
     }
 
     public static void onReturn(Object result, Object receiver, Probe probe) {

@@ -11,6 +11,7 @@ public enum Probe {
     BACKLOG_APPEND("log/SegmentedLog", "appendUncached"),
     RECENT_READ("log/RecentAppends", "read"),
     SEGMENT_REOPEN("log/segment/SegmentFiles", "reopen"),
+    REGISTRATION("broker/ClusterMember", "register"),
     /** The method is static, so its argument takes the place of the receiver. */
     FAILPOINT("mirror/Failpoint", "reached");
 

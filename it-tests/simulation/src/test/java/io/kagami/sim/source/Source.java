@@ -223,7 +223,7 @@ public final class Source {
     }
 
     /** Deletes a topic with its configs and offsets. */
-    void delete(String name) {
+    public void delete(String name) {
         env.note(name + " is deleted");
         topics.remove(name);
         configs.remove(name);

@@ -62,6 +62,8 @@ public enum Invariant {
     FAILOVER,
     /** After a passed check, a failover succeeds and loses no more than the check has stated. */
     READINESS,
+    /** After a passed check and no further change but the death of the source, a failover without options does what is stored, within the stated loss. */
+    STORED_FAILOVER,
     /** A visible record has the same offset and content on the target of a push, or its partition has failed and is not handed over. */
     IDENTICAL_PUSH,
     /** A push fails only after a foreign write, a request that outlasts its wait, or a loss of acknowledged records. */
