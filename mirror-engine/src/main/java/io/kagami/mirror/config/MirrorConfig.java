@@ -93,6 +93,12 @@ public record MirrorConfig(
                 .toList();
     }
 
+    /** In {@code topics.include}, a dot matches any character even in an entry that is a legal topic name. */
+    public boolean includesPatterns() {
+        List<String> entries = filters.getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of());
+        return entries.size() > includedNames().size() || entries.stream().anyMatch(entry -> entry.contains("."));
+    }
+
     /** Whether any security key beyond the protocol is set, so that the source may know the mirror as a principal with ACLs. */
     public boolean isSecured() {
         return security.keySet().stream().anyMatch(key -> !key.equals(SecurityKeys.PROTOCOL));

@@ -111,6 +111,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.starter =
                 new TopicStarter(mirror, source, leaders::previewTruncation, configs.sourceConfigs(), syncs.aclGate());
         this.discovery = new Discovery(mirror, source, leaders, starter);
+        syncs.covered().discoverWith(discovery::run);
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
         this.cutWatch = new CutWatch(mirror, cuts);

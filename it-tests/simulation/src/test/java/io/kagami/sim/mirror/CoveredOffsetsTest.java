@@ -14,6 +14,7 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;
 import io.kagami.sim.disk.DiskCall;
 import io.kagami.sim.source.SourceLog;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -39,7 +40,13 @@ class CoveredOffsetsTest {
     private SourceLog output;
 
     private void simulate(int nodes, Runnable scenario) {
-        MirrorWorld.simulate(1, nodes, SETTINGS, started -> {
+        simulate(nodes, Map.of(), scenario);
+    }
+
+    private void simulate(int nodes, Map<String, String> further, Runnable scenario) {
+        Map<String, String> settings = new HashMap<>(SETTINGS);
+        settings.putAll(further);
+        MirrorWorld.simulate(1, nodes, settings, started -> {
             world = started;
             world.source.holes = 0;
             world.configs.put("groups.sync.interval.ms", "1000");
@@ -113,6 +120,58 @@ class CoveredOffsetsTest {
                 assertThat(row.difference()).isNull();
                 assertThat(row.ageMs()).isBetween(23_000L, 30_000L);
             });
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void outputInANewTopicOrPartitionCountsBeforeItsDiscovery(boolean grown) {
+        simulate(1, Map.of("mirror.metadata.refresh.interval.ms", "600000"), () -> {
+            if (grown) {
+                world.source.addPartition("tout", world.source.topics.get("tout"));
+            }
+            SourceLog added = grown
+                    ? world.source.log("tout", 1)
+                    : world.source.create("tnew", 1).partitions.get(0);
+            added.delayMs = Integer.MAX_VALUE;
+            added.appendBatch(1, 10);
+            commit("app", 20);
+            world.run(2 * ROUND_MS);
+            assertThat(offset("app")).isEqualTo(20);
+            world.source.stopAll();
+            world.crash(false);
+            assertThat(failOver("tin").maySkip()).isEmpty();
+            assertThat(offset("app")).isEqualTo(5);
+        });
+    }
+
+    @Test
+    void theBackfillOfAStaticTopicSetsNoGroupBack() {
+        simulate(1, () -> {
+            SourceLog archive = world.source.create("archive", 1).partitions.get(0);
+            archive.delayMs = Integer.MAX_VALUE;
+            archive.appendBatch(1, 10);
+            world.run(ROUND_MS);
+            ok(world.operator.alter("topics.include", "tin,tout,archive"));
+            world.run(ROUND_MS);
+            commit("app", 20);
+            world.run(ROUND_MS);
+            assertNamed(failOver("tin"), StatusCode.PARTITIONS_NOT_COVERED, "archive-0 (behind)");
+            assertThat(offset("app")).isEqualTo(20);
+        });
+    }
+
+    @Test
+    void coverageKeepsUpWhileTopicsComeAndGo() {
+        simulate(1, () -> {
+            for (int second = 6; second <= 25; second++) {
+                world.source.create("t" + second, 1).partitions.get(0).appendBatch(1, 10);
+                world.source.topics.remove("t" + (second - 3));
+                commit("app", second);
+                world.run(1_000);
+            }
+            failOver("tin");
+            assertThat(offset("app")).isGreaterThanOrEqualTo(22);
         });
     }
 

@@ -2,7 +2,6 @@ package io.kagami.mirror.coordinator.start;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.EpochFence;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.TopicSelector;
@@ -109,7 +108,7 @@ public final class Discovery {
             listingFailure = null;
             round(metadata);
         };
-        if (!includesPatterns() && missing.isEmpty()) {
+        if (!mirror.config().includesPatterns() && missing.isEmpty()) {
             source.metadata(expected, complete, failed);
             return;
         }
@@ -121,13 +120,6 @@ public final class Discovery {
                 failed.accept(failure);
             }
         });
-    }
-
-    /** In {@code topics.include}, a dot matches any character even in an entry that is a legal topic name. */
-    private boolean includesPatterns() {
-        List<String> entries = mirror.config().filters().getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of());
-        return entries.size() > mirror.config().includedNames().size()
-                || entries.stream().anyMatch(entry -> entry.contains("."));
     }
 
     /** Applies changed filters and intervals. Excluded topics are paused even if the source is down. */
@@ -334,7 +326,7 @@ public final class Discovery {
     public List<Notice> notes() {
         List<Notice> notes = new ArrayList<>(exclusion.notes());
         notes.addAll(unmirrored.notes());
-        if (listingFailure != null && includesPatterns()) {
+        if (listingFailure != null && mirror.config().includesPatterns()) {
             notes.add(StatusCode.LISTING_FAILED.of(listingFailure));
         }
         if (nothingVisible && source.isReachable()) {

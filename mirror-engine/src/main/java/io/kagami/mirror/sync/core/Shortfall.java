@@ -7,7 +7,8 @@ public enum Shortfall {
     STOPPED(2, "failed over earlier"),
     OPEN_TRANSACTION(3, "open transaction"),
     BEHIND(4, "behind"),
-    UNKNOWN(5, "lag unknown");
+    UNKNOWN(5, "lag unknown"),
+    NOT_MIRRORED(6, "not mirrored");
 
     private final int code;
     private final String text;

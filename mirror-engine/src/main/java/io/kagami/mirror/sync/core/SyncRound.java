@@ -1,7 +1,11 @@
 package io.kagami.mirror.sync.core;
 
+import io.kagami.mirror.core.PartitionName;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.apache.kafka.common.Uuid;
 
 /**
@@ -11,9 +15,15 @@ import org.apache.kafka.common.Uuid;
  * @param covered whether all partitions that are not excused have been seen to pass them
  * @param syncedAtMs by topic, the last time at which the source had no newer group offsets
  * @param ends by topic and partition
+ * @param absent the source's partitions that the mirror has yet to create
  */
 public record SyncRound(
-        long id, long readAtMs, boolean covered, Map<Uuid, Long> syncedAtMs, Map<Uuid, List<End>> ends) {
+        long id,
+        long readAtMs,
+        boolean covered,
+        Map<Uuid, Long> syncedAtMs,
+        Map<Uuid, List<End>> ends,
+        Map<PartitionName, End> absent) {
     /**
      * @param offset -1 if it is not known
      * @param excuse why the round does not wait for the partition; null if it does
@@ -24,6 +34,16 @@ public record SyncRound(
         /** Any end offset that was read after the group offsets is valid. The lower one is closer to them, and survives a truncation of the source. */
         End with(long later) {
             return later >= 0 && (offset < 0 || later < offset) ? new End(later, excuse) : this;
+        }
+
+        /** The first excuse stays, and null adds none. */
+        End excused(Shortfall why) {
+            return excuse == null ? new End(offset, why) : this;
+        }
+
+        /** Whether the partition has received nothing between two rounds. */
+        boolean isUnchangedSince(End earlier) {
+            return offset >= 0 && offset == earlier.offset;
         }
     }
 
@@ -48,7 +68,7 @@ public record SyncRound(
     }
 
     /** Null if the partition has passed the round. */
-    public Shortfall shortfall(Uuid topicId, int partition, Progress progress) {
+    Shortfall shortfall(Uuid topicId, int partition, Progress progress) {
         End end = end(topicId, partition);
         if (isPassed(topicId, partition, progress)) {
             return null;
@@ -60,7 +80,34 @@ public record SyncRound(
         return progress.highWatermark() >= end.offset() ? Shortfall.OPEN_TRANSACTION : Shortfall.BEHIND;
     }
 
-    SyncRound with(Map<Uuid, List<End>> other) {
-        return new SyncRound(id, readAtMs, covered, syncedAtMs, other);
+    /** Whether the round waits for a partition that the mirror has yet to create. */
+    boolean waitsFor(PartitionName at) {
+        End end = absent.get(at);
+        return end != null && end.offset() != 0 && end.excuse() == null;
+    }
+
+    /** The partitions that have not passed the round, ordered by name. */
+    public SortedMap<PartitionName, Shortfall> shortfalls(List<TopicProgress> topics) {
+        SortedMap<PartitionName, Shortfall> found =
+                new TreeMap<>(Comparator.comparing(PartitionName::topic).thenComparingInt(PartitionName::partition));
+        absent.forEach((at, end) -> {
+            if (end.offset() != 0) {
+                found.put(at, Shortfall.NOT_MIRRORED);
+            }
+        });
+        for (TopicProgress topic : topics) {
+            for (int i = 0; i < topic.partitions().size(); i++) {
+                Shortfall shortfall =
+                        shortfall(topic.id(), i, topic.partitions().get(i));
+                if (shortfall != null) {
+                    found.put(new PartitionName(topic.name(), i), shortfall);
+                }
+            }
+        }
+        return found;
+    }
+
+    public SyncRound with(Map<Uuid, List<End>> otherEnds, Map<PartitionName, End> otherAbsent) {
+        return new SyncRound(id, readAtMs, covered, syncedAtMs, otherEnds, otherAbsent);
     }
 }

@@ -1,5 +1,6 @@
 package io.kagami.mirror.sync.core;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.sync.core.SyncRound.End;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -7,14 +8,14 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BiFunction;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /**
  * The newest covered round and a few later ones. A round is covered once every local last stable offset has passed its end offsets, because the mirror
- * then has whatever the groups wrote before they committed. The maps of {@link Progress} name the partitions that count.
+ * then has whatever the groups wrote before they committed. The lists of {@link TopicProgress} name the partitions that count.
  */
 public final class SyncRounds {
     public static final int ROUNDS_MAX = 8;
@@ -25,10 +26,18 @@ public final class SyncRounds {
     /** A partition is left out if a transaction was still open on the source this long after the round. */
     public static final long TRANSACTION_MAX_MS = 10_000;
 
+    /** A partition is left out if the mirror has still not created it this long after a round that waits for it. */
+    public static final long ABSENT_MAX_MS = 30_000;
+
     /** The oldest is first. */
     private final List<SyncRound> rounds = new ArrayList<>();
 
     private long chosenId = -1;
+
+    /** The last one that has succeeded. It was read after the rounds up to {@link #surveyedId}. */
+    private SourceSurvey surveyed = SourceSurvey.FAILED;
+
+    private long surveyedId;
 
     public SyncRounds(Collection<SyncRound> stored) {
         stored.stream().sorted(Comparator.comparingLong(SyncRound::id)).forEach(rounds::add);
@@ -64,7 +73,8 @@ public final class SyncRounds {
         SyncRound last = newest();
         rounds.set(
                 rounds.size() - 1,
-                new SyncRound(last.id(), last.readAtMs(), last.covered(), times(syncedAtMs), last.ends()));
+                new SyncRound(
+                        last.id(), last.readAtMs(), last.covered(), times(syncedAtMs), last.ends(), last.absent()));
     }
 
     private Map<Uuid, Long> times(Map<Uuid, Long> syncedAtMs) {
@@ -80,9 +90,9 @@ public final class SyncRounds {
         return times;
     }
 
-    /** Begins a round, which gets its end offsets from the next {@link #onEnds}. */
+    /** Begins a round, which gets its end offsets from the next {@link #onSurvey}. */
     public void add(long id, long readAtMs, Map<Uuid, Long> syncedAtMs) {
-        rounds.add(new SyncRound(id, readAtMs, false, times(syncedAtMs), Map.of()));
+        rounds.add(new SyncRound(id, readAtMs, false, times(syncedAtMs), Map.of(), Map.of()));
         if (rounds.size() > ROUNDS_MAX) {
             thin();
         }
@@ -98,85 +108,183 @@ public final class SyncRounds {
                 .ifPresent(i -> rounds.remove((int) i));
     }
 
-    /**
-     * A partition is excused from the rounds that first include it while it is halted. A pause before a failover therefore excuses it from none.
-     *
-     * @param ends by topic and partition, -1 if unknown; read after the group offsets of all rounds
-     */
-    public void onEnds(Map<Uuid, List<Long>> ends, Map<Uuid, List<Progress>> progress) {
-        rounds.replaceAll(round -> round.with(map(progress, (topicId, partition) -> {
-            List<Long> read = ends.getOrDefault(topicId, List.of());
-            boolean included =
-                    partition < round.ends().getOrDefault(topicId, List.of()).size();
-            End before = included
-                    ? round.end(topicId, partition)
-                    : new End(-1, progress.get(topicId).get(partition).halted());
-            return before.with(partition < read.size() ? read.get(partition) : -1);
-        })));
+    /** Gives the rounds their end offsets. Returns whether the newest waits for a partition that the mirror has yet to create. */
+    public boolean onSurvey(SourceSurvey survey, List<TopicProgress> topics) {
+        if (rounds.isEmpty()) {
+            return false;
+        }
+        rounds.replaceAll(round -> withCreated(round, topics));
+        rounds.replaceAll(round -> round.with(ends(round, survey, topics), round.absent()));
+        if (survey.equals(SourceSurvey.FAILED)) {
+            return false;
+        }
+        Map<PartitionName, End> absent = absent(survey, topics);
+        rounds.replaceAll(round -> withAbsent(round, absent));
+        surveyed = survey;
+        surveyedId = newest().id();
+        return absent.keySet().stream().anyMatch(newest()::waitsFor);
     }
 
-    private static Map<Uuid, List<End>> map(Map<Uuid, List<Progress>> progress, BiFunction<Uuid, Integer, End> end) {
+    /** The end of a partition that the mirror lacked at the round; null if it is unknown. */
+    private End earlierEnd(SyncRound round, PartitionName at) {
+        return round.absent()
+                .getOrDefault(at, round.id() <= surveyedId && surveyed.precedes(at) ? new End(0, null) : null);
+    }
+
+    /** Includes the partitions that the mirror has created since the last survey, as far as their end offsets are known. */
+    private SyncRound withCreated(SyncRound round, List<TopicProgress> topics) {
+        Map<Uuid, List<End>> ends = new HashMap<>(round.ends());
+        Map<PartitionName, End> absent = new HashMap<>(round.absent());
+        for (TopicProgress topic : topics) {
+            List<End> known = new ArrayList<>(ends.getOrDefault(topic.id(), List.of()));
+            while (known.size() < topic.partitions().size()) {
+                PartitionName at = new PartitionName(topic.name(), known.size());
+                End end = earlierEnd(round, at);
+                if (end == null) {
+                    break;
+                }
+                known.add(end);
+                absent.remove(at);
+                ends.put(topic.id(), known);
+            }
+        }
+        return round.with(ends, absent);
+    }
+
+    /** A partition is excused from the rounds that first include it while it is halted. A pause before a failover therefore excuses it from none. */
+    private static Map<Uuid, List<End>> ends(SyncRound round, SourceSurvey survey, List<TopicProgress> topics) {
         Map<Uuid, List<End>> ends = new HashMap<>();
-        progress.forEach((topicId, partitions) -> ends.put(
-                topicId,
-                IntStream.range(0, partitions.size())
-                        .mapToObj(partition -> end.apply(topicId, partition))
-                        .toList()));
+        for (TopicProgress topic : topics) {
+            List<End> before = round.ends().getOrDefault(topic.id(), List.of());
+            List<End> after = new ArrayList<>();
+            for (int i = 0; i < topic.partitions().size(); i++) {
+                PartitionName at = new PartitionName(topic.name(), i);
+                End end = i < before.size()
+                        ? before.get(i)
+                        : new End(-1, topic.partitions().get(i).halted());
+                // A deleted topic fails only seconds later, so frequent deletions would leave no round covered.
+                after.add(
+                        end.offset() < 0 && survey.hasLost(at)
+                                ? end.excused(Shortfall.FAILED)
+                                : end.with(survey.end(at)));
+            }
+            ends.put(topic.id(), after);
+        }
         return ends;
+    }
+
+    /** The partitions of the survey that the mirror lacks. They are excused if their topic is halted, or if they are overdue. */
+    private Map<PartitionName, End> absent(SourceSurvey survey, List<TopicProgress> topics) {
+        Map<String, List<Progress>> local = new HashMap<>();
+        topics.forEach(topic -> local.put(topic.name(), topic.partitions()));
+        Map<PartitionName, End> absent = new HashMap<>();
+        for (PartitionName at : survey.ends().keySet()) {
+            List<Progress> siblings = local.getOrDefault(at.topic(), List.of());
+            if (at.partition() >= siblings.size()) {
+                boolean halted = !siblings.isEmpty() && siblings.stream().allMatch(each -> each.halted() != null);
+                boolean overdue = rounds.stream()
+                        .anyMatch(round -> round.waitsFor(at)
+                                ? round.readAtMs() + ABSENT_MAX_MS <= survey.atMs()
+                                : round.absent().getOrDefault(at, End.UNKNOWN).excuse() != null);
+                absent.put(at, new End(survey.end(at), halted || overdue ? Shortfall.NOT_MIRRORED : null));
+            }
+        }
+        return absent;
+    }
+
+    private SyncRound withAbsent(SyncRound round, Map<PartitionName, End> found) {
+        Map<PartitionName, End> absent = new HashMap<>(round.absent());
+        // Those that the survey has not found again were deleted or excluded.
+        absent.values().removeIf(end -> end.offset() == 0);
+        absent.replaceAll((at, end) -> end.excused(Shortfall.NOT_MIRRORED));
+        found.forEach((at, end) -> absent.put(
+                at,
+                Objects.requireNonNullElse(earlierEnd(round, at), End.UNKNOWN)
+                        .with(end.offset())
+                        .excused(end.excuse())));
+        return round.with(round.ends(), absent);
     }
 
     /**
      * Drops the rounds that no failover needs any more, and returns the one to which it goes back: the newest that is covered without the partitions that
      * are too far behind, or else the oldest. Requires a round.
      */
-    public SyncRound observe(Map<Uuid, List<Progress>> progress) {
-        rounds.replaceAll(round -> excuseTransactions(round, progress));
+    public SyncRound observe(List<TopicProgress> topics) {
+        rounds.replaceAll(round -> excuseTransactions(withCreated(round, topics), topics));
         long boundMs = newest().readAtMs() - BEHIND_MAX_MS;
         for (int i = rounds.size() - 1; i >= 0; i--) {
-            SyncRound round = rounds.get(i);
-            boolean covered = isCovered(round, null, progress);
+            boolean covered = isCovered(rounds.get(i), false, topics);
             if (covered) {
-                rounds.set(i, new SyncRound(round.id(), round.readAtMs(), true, round.syncedAtMs(), round.ends()));
+                rounds.set(i, asCovered(rounds.get(i), topics));
             }
-            if (covered || round.readAtMs() <= boundMs) {
+            if (covered || rounds.get(i).readAtMs() <= boundMs) {
                 rounds.subList(0, i).clear();
                 break;
             }
         }
-        SyncRound oldest = rounds.get(0);
-        int chosen = oldest.readAtMs() <= boundMs ? rounds.size() - 1 : 0;
-        while (chosen > 0 && !isCovered(rounds.get(chosen), oldest, progress)) {
+        int chosen = rounds.get(0).readAtMs() <= boundMs ? rounds.size() - 1 : 0;
+        while (chosen > 0 && !isCovered(rounds.get(chosen), true, topics)) {
             chosen--;
         }
         chosenId = rounds.get(chosen).id();
         return rounds.get(chosen);
     }
 
-    /** @param tooOld the partitions for which this round waits are left out; null for none */
-    private static boolean isCovered(SyncRound round, SyncRound tooOld, Map<Uuid, List<Progress>> progress) {
-        return progress.entrySet().stream()
-                .allMatch(topic -> IntStream.range(0, topic.getValue().size()).noneMatch(partition -> {
-                    Progress now = topic.getValue().get(partition);
-                    return round.waitsFor(topic.getKey(), partition, now)
-                            && (tooOld == null || !tooOld.waitsFor(topic.getKey(), partition, now));
-                }));
-    }
-
-    private static SyncRound excuseTransactions(SyncRound round, Map<Uuid, List<Progress>> progress) {
-        Map<Uuid, List<End>> ends = new HashMap<>(round.ends());
-        progress.forEach((topicId, partitions) -> {
-            for (int partition = 0; partition < partitions.size(); partition++) {
-                Progress now = partitions.get(partition);
-                End end = round.end(topicId, partition);
-                if (now.completeAtMs() >= round.readAtMs() + TRANSACTION_MAX_MS
-                        && end.excuse() == null
-                        && round.shortfall(topicId, partition, now) == Shortfall.OPEN_TRANSACTION) {
-                    List<End> changed = new ArrayList<>(ends.get(topicId));
-                    changed.set(partition, new End(end.offset(), Shortfall.OPEN_TRANSACTION));
-                    ends.put(topicId, changed);
+    /**
+     * A partition that has received nothing since the oldest round does not count, because going back would recover none of its records.
+     *
+     * @param bounded whether all partitions for which the oldest round waits are left out
+     */
+    private boolean isCovered(SyncRound round, boolean bounded, List<TopicProgress> topics) {
+        SyncRound oldest = rounds.get(0);
+        for (TopicProgress topic : topics) {
+            for (int i = 0; i < topic.partitions().size(); i++) {
+                Progress now = topic.partitions().get(i);
+                boolean unchanged = round.id() != oldest.id()
+                        && round.end(topic.id(), i).isUnchangedSince(oldest.end(topic.id(), i));
+                if (round.waitsFor(topic.id(), i, now)
+                        && !unchanged
+                        && !(bounded && oldest.waitsFor(topic.id(), i, now))) {
+                    return false;
                 }
             }
-        });
-        return round.with(ends);
+        }
+        return round.absent().keySet().stream().noneMatch(round::waitsFor);
+    }
+
+    /** Excuses the unchanged partitions that lack records, so that they are still named when their leader is silent. */
+    private SyncRound asCovered(SyncRound round, List<TopicProgress> topics) {
+        SyncRound excused = excuse(round, topics, rounds.get(0)::shortfall);
+        return new SyncRound(round.id(), round.readAtMs(), true, round.syncedAtMs(), excused.ends(), round.absent());
+    }
+
+    private static SyncRound excuseTransactions(SyncRound round, List<TopicProgress> topics) {
+        return excuse(
+                round,
+                topics,
+                (topicId, partition, now) -> now.completeAtMs() >= round.readAtMs() + TRANSACTION_MAX_MS
+                                && round.shortfall(topicId, partition, now) == Shortfall.OPEN_TRANSACTION
+                        ? Shortfall.OPEN_TRANSACTION
+                        : null);
+    }
+
+    private interface Excuse {
+        /** Null if the round must go on waiting for the partition. */
+        Shortfall of(Uuid topicId, int partition, Progress now);
+    }
+
+    private static SyncRound excuse(SyncRound round, List<TopicProgress> topics, Excuse excuse) {
+        Map<Uuid, List<End>> ends = new HashMap<>(round.ends());
+        for (TopicProgress topic : topics) {
+            List<End> changed = new ArrayList<>(ends.getOrDefault(topic.id(), List.of()));
+            for (int i = 0; i < Math.min(changed.size(), topic.partitions().size()); i++) {
+                Progress now = topic.partitions().get(i);
+                if (round.waitsFor(topic.id(), i, now)) {
+                    changed.set(i, changed.get(i).excused(excuse.of(topic.id(), i, now)));
+                    ends.put(topic.id(), changed);
+                }
+            }
+        }
+        return round.with(ends, round.absent());
     }
 }

@@ -2,21 +2,18 @@ package io.kagami.mirror.sync.covered;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.Feature;
-import io.kagami.mirror.core.Lifecycle;
-import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.group.GroupPosition;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.SyncedOffsets;
-import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.core.Progress;
 import io.kagami.mirror.sync.core.Shortfall;
+import io.kagami.mirror.sync.core.SourceSurvey;
 import io.kagami.mirror.sync.core.SyncRounds;
+import io.kagami.mirror.sync.core.TopicProgress;
 import io.kagami.mirror.sync.offsets.GroupSync;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import java.util.ArrayList;
@@ -30,7 +27,7 @@ import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 
 /**
- * Reads the source's end offsets after each sync of group offsets, and watches the partitions pass them. No sync waits for it, and it does nothing until all
+ * Reads the source's topics and end offsets after each sync of group offsets, and watches the partitions pass them. No sync waits for it, and it does nothing until all
  * nodes have format 8. Used on the mirror's loop only.
  */
 public final class Coverage implements GroupSync.Listener {
@@ -38,6 +35,7 @@ public final class Coverage implements GroupSync.Listener {
     /** A round visits every partition, so a large mirror combines the frequent syncs that commits trigger. */
     private static final long PAUSE_MS_PER_PARTITION = 10;
 
+    private static final long PAUSE_MS_PER_LISTED_TOPIC = 1;
     private static final long PAUSE_MIN_MS = 1_000;
     private static final long PAUSE_MAX_MS = 10_000;
 
@@ -53,6 +51,7 @@ public final class Coverage implements GroupSync.Listener {
     /** What the syncs since the last round have found; null if none has ended. */
     private Batch waiting;
 
+    private Runnable discover = () -> {};
     private boolean busy;
     private long observedAtMs;
 
@@ -148,40 +147,38 @@ public final class Coverage implements GroupSync.Listener {
                         || topics.get(id).desiredIndex() == choice.desiredIndex()));
     }
 
-    private void readEnds(Batch batch) {
-        List<LocalTopic> topics = topics();
-        long readAtMs = clock.getAsLong();
-        Stages.<Map<SourceKey, EndOffsets.End>>of(ends -> EndOffsets.read(source, SourceKey.of(topics), ends::complete))
-                .thenAccept(read -> statuses().thenAccept(statuses -> {
-                    Map<Uuid, List<Long>> ends = new HashMap<>();
-                    topics.forEach(topic -> ends.put(
-                            topic.topicId(),
-                            SourceKey.of(List.of(topic)).stream()
-                                    .map(key -> read.get(key).offset())
-                                    .toList()));
-                    onEnds(batch, readAtMs, ends, progress(statuses));
-                }));
+    void discoverWith(Runnable discovery) {
+        discover = discovery;
     }
 
-    private void onEnds(Batch batch, long readAtMs, Map<Uuid, List<Long>> ends, Map<Uuid, List<Progress>> progress) {
+    private void readEnds(Batch batch) {
+        long readAtMs = clock.getAsLong();
+        new SourceSurveys(mirror, source).read(topics(), readAtMs).thenAccept(survey -> statuses()
+                .thenAccept(statuses -> onSurvey(batch, readAtMs, survey, progress(statuses))));
+    }
+
+    private void onSurvey(Batch batch, long readAtMs, SourceSurvey survey, List<TopicProgress> progress) {
         if (!batch.offsets.isEmpty()) {
             store.addRound(batch.offsets, readAtMs, batch.syncedAtMs);
         }
-        store.rounds().onEnds(ends, progress);
-        long pauseMs = PAUSE_MS_PER_PARTITION
-                * ends.values().stream().mapToLong(List::size).sum();
+        if (store.rounds().onSurvey(survey, progress)) {
+            discover.run();
+        }
+        long pauseMs = Math.max(
+                batch.anyPartial ? PAUSE_MS_PER_PARTITION * survey.ends().size() : 0,
+                survey.listed() ? PAUSE_MS_PER_LISTED_TOPIC * survey.counts().size() : 0);
         Runnable resume = () -> {
             busy = false;
             next();
         };
         observe(progress)
                 .thenRun(
-                        !batch.anyPartial || pauseMs < PAUSE_MIN_MS
+                        pauseMs < PAUSE_MIN_MS
                                 ? resume
                                 : () -> mirror.executor().after(Math.min(pauseMs, PAUSE_MAX_MS), resume));
     }
 
-    private CompletableFuture<Void> observe(Map<Uuid, List<Progress>> progress) {
+    private CompletableFuture<Void> observe(List<TopicProgress> progress) {
         observedAtMs = mirror.executor().elapsedMs();
         if (!store.rounds().isEmpty()) {
             store.rounds().observe(progress);
@@ -219,8 +216,8 @@ public final class Coverage implements GroupSync.Listener {
     }
 
     /** A stop aborts the open transactions, so the status of a stopped topic says nothing about what was mirrored. */
-    Map<Uuid, List<Progress>> progress(StatusSnapshot statuses) {
-        Map<Uuid, List<Progress>> progress = new HashMap<>();
+    List<TopicProgress> progress(StatusSnapshot statuses) {
+        List<TopicProgress> progress = new ArrayList<>();
         for (LocalTopic topic : topics()) {
             List<Progress> partitions = new ArrayList<>(Collections.nCopies(topic.partitions(), Progress.UNKNOWN));
             if (topic.role().isMirrored()) {
@@ -231,27 +228,21 @@ public final class Coverage implements GroupSync.Listener {
                 store.choice(topic.topicId()).ifPresent(choice -> IntStream.range(0, topic.partitions())
                         .forEach(i -> partitions.set(i, Progress.halted(choice.stableOffset(i), Shortfall.STOPPED))));
             }
-            progress.put(topic.topicId(), partitions);
+            progress.add(new TopicProgress(topic.topicId(), topic.name(), partitions));
         }
         return progress;
     }
 
-    /** A failover restores the handed-over records that are not copied back yet, so they count as mirrored. */
     private Progress progress(LocalTopic topic, PartitionStatus part) {
-        Shortfall halted =
-                topic.role().isPaused() ? Shortfall.PAUSED : part.phase() == Phase.FAILED ? Shortfall.FAILED : null;
-        if (part.log().isEmpty()) {
-            return Progress.halted(-1, halted);
-        }
-        boolean unrelated = part.state() == null || Lifecycle.mayHaveForeignRecords(part.state());
-        long end = Math.max(unrelated ? 0 : part.log().get().highWatermark(), mirror.handedOverOffset(part.id()));
         long completeAtMs = part.lastCompleteAtMs();
-        return new Progress(
-                part.openTransaction() < 0 ? end : Math.min(end, part.openTransaction()),
-                end,
+        return Progress.of(
+                part.state(),
+                topic.role().isPaused(),
+                part.log().map(log -> log.highWatermark()).orElse(-1L),
+                part.openTransaction(),
+                mirror.handedOverOffset(part.id()),
                 completeAtMs < 0
                         ? -1
-                        : completeAtMs + clock.getAsLong() - mirror.executor().nowMs(),
-                halted);
+                        : completeAtMs + clock.getAsLong() - mirror.executor().nowMs());
     }
 }

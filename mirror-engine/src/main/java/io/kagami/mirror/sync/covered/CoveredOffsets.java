@@ -17,6 +17,7 @@ import io.kagami.mirror.sync.core.Progress;
 import io.kagami.mirror.sync.core.Shortfall;
 import io.kagami.mirror.sync.core.StopChoice;
 import io.kagami.mirror.sync.core.SyncRound;
+import io.kagami.mirror.sync.core.TopicProgress;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.mirror.sync.offsets.WriteBackMarks;
 import io.kagami.protocol.Printable;
@@ -24,7 +25,6 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +35,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
@@ -73,6 +74,11 @@ public final class CoveredOffsets {
         this.store = store;
         this.coverage = coverage;
         this.clock = clock;
+    }
+
+    /** @param discovery looks for new topics and partitions on the source */
+    public void discoverWith(Runnable discovery) {
+        coverage.discoverWith(discovery);
     }
 
     /** Whether the topic was stopped by a failover that is neither a drain nor a consistent one. */
@@ -127,10 +133,16 @@ public final class CoveredOffsets {
         if (store.rounds().isEmpty()) {
             return Map.of();
         }
-        Map<Uuid, List<Progress>> progress = coverage.progress(statuses);
+        List<TopicProgress> progress = coverage.progress(statuses);
+        Map<Uuid, List<Progress>> byTopic =
+                progress.stream().collect(Collectors.toMap(TopicProgress::id, TopicProgress::partitions));
         SyncRound covered = store.rounds().observe(progress);
         SyncRound round = latest ? store.rounds().newest() : covered;
-        String leftOut = leftOut(round, progress);
+        String leftOut = Texts.named(
+                round.shortfalls(progress).entrySet().stream()
+                        .map(each -> name(each.getKey(), each.getValue()))
+                        .toList(),
+                name -> name);
         Map<Uuid, StopChoice> choices = new HashMap<>();
         for (LocalTopic topic : topics) {
             Uuid id = topic.topicId();
@@ -141,7 +153,7 @@ public final class CoveredOffsets {
                                     .isPresent())
                             .isEmpty();
             long ageMs = syncAgeMs.applyAsLong(topic.name());
-            List<Progress> partitions = progress.getOrDefault(id, List.of());
+            List<Progress> partitions = byTopic.getOrDefault(id, List.of());
             choices.put(
                     id,
                     new StopChoice(
@@ -162,22 +174,6 @@ public final class CoveredOffsets {
     private long offsetsAtMs(LocalTopic topic, SyncRound round) {
         return Optional.ofNullable(round.syncedAtMs().get(topic.topicId()))
                 .orElseGet(() -> store.hasOffsets(topic.topicId(), round.id()) ? -1 : round.readAtMs());
-    }
-
-    private String leftOut(SyncRound round, Map<Uuid, List<Progress>> progress) {
-        List<String> names = new ArrayList<>();
-        for (LocalTopic topic : coverage.topics().stream()
-                .sorted(Comparator.comparing(LocalTopic::name))
-                .toList()) {
-            for (int i = 0; i < topic.partitions(); i++) {
-                Shortfall shortfall = round.shortfall(
-                        topic.topicId(), i, progress.get(topic.topicId()).get(i));
-                if (shortfall != null) {
-                    names.add(name(new PartitionName(topic.name(), i), shortfall));
-                }
-            }
-        }
-        return Texts.named(names, name -> name);
     }
 
     private static String name(PartitionName at, Shortfall shortfall) {

@@ -1,5 +1,6 @@
 package io.kagami.mirror.sync.covered;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.sync.core.OffsetHistory;
 import io.kagami.mirror.sync.core.Shortfall;
 import io.kagami.mirror.sync.core.StopChoice;
@@ -22,11 +23,21 @@ final class CoveredRows {
     private CoveredRows() {}
 
     static ByteBuffer bytes(SyncRound round) {
-        return RowCodec.encode(out -> out.int64(round.readAtMs())
-                .flag(round.covered())
-                .list(new TreeMap<>(round.ends()).entrySet(), topic -> out.uuid(topic.getKey())
-                        .varlong(round.syncedAtMs().getOrDefault(topic.getKey(), -1L))
-                        .list(topic.getValue(), end -> write(out, end))));
+        return RowCodec.encode(out -> {
+            out.int64(round.readAtMs())
+                    .flag(round.covered())
+                    .list(new TreeMap<>(round.ends()).entrySet(), topic -> out.uuid(topic.getKey())
+                            .varlong(round.syncedAtMs().getOrDefault(topic.getKey(), -1L))
+                            .list(topic.getValue(), end -> write(out, end)));
+            if (!round.absent().isEmpty()) {
+                out.list(
+                        round.absent().entrySet(),
+                        each -> write(
+                                out.text(each.getKey().topic())
+                                        .unsigned(each.getKey().partition()),
+                                each.getValue()));
+            }
+        });
     }
 
     private static void write(RowCodec out, SyncRound.End end) {
@@ -34,7 +45,8 @@ final class CoveredRows {
     }
 
     static SyncRound round(long id, ByteBuffer in) {
-        SyncRound round = new SyncRound(id, in.getLong(), in.get() != 0, new HashMap<>(), new HashMap<>());
+        SyncRound round =
+                new SyncRound(id, in.getLong(), in.get() != 0, new HashMap<>(), new HashMap<>(), new HashMap<>());
         for (int left = ByteUtils.readUnsignedVarint(in); left > 0; left--) {
             Uuid topicId = RowCodec.readUuid(in);
             long syncedAtMs = ByteUtils.readVarlong(in);
@@ -42,6 +54,9 @@ final class CoveredRows {
                 round.syncedAtMs().put(topicId, syncedAtMs);
             }
             round.ends().put(topicId, RowCodec.readList(in, CoveredRows::end));
+        }
+        for (int left = in.hasRemaining() ? ByteUtils.readUnsignedVarint(in) : 0; left > 0; left--) {
+            round.absent().put(new PartitionName(RowCodec.readText(in), ByteUtils.readUnsignedVarint(in)), end(in));
         }
         return round;
     }

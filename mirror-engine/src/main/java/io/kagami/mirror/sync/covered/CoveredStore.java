@@ -2,6 +2,7 @@ package io.kagami.mirror.sync.covered;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.FailoverStore.Table;
@@ -264,7 +265,9 @@ public final class CoveredStore {
         }
         changedRows.clear();
         Set<Long> dropped = new TreeSet<>(storedRounds.keySet());
-        for (SyncRound round : rounds.all()) {
+        boolean storesAbsent = mirror.cluster().supports(Feature.ABSENT_PARTITIONS);
+        for (SyncRound whole : rounds.all()) {
+            SyncRound round = storesAbsent ? whole : whole.with(whole.ends(), Map.of());
             dropped.remove(round.id());
             if (!round.equals(storedRounds.put(round.id(), round))) {
                 writes.add(roundWrite(round.id(), () -> CoveredRows.bytes(round)));
