@@ -11,7 +11,7 @@ import java.util.HexFormat;
  * @param done the topics that have completed the current state; at the end, those that have succeeded
  * @param idleMs since the last progress
  * @param result null until the operation has ended, and in a listing
- * @param waitingFor what a drain or a handover waits for, or null
+ * @param waitingFor what a failover, a drain or a handover waits for, or null
  */
 public record MirrorOperation(
         String id,

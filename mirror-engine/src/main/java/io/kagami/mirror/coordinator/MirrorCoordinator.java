@@ -26,6 +26,7 @@ import io.kagami.mirror.coordinator.restore.Restores;
 import io.kagami.mirror.coordinator.start.Discovery;
 import io.kagami.mirror.coordinator.start.StartCommand;
 import io.kagami.mirror.coordinator.start.TopicStarter;
+import io.kagami.mirror.coordinator.stop.Assessor;
 import io.kagami.mirror.coordinator.stop.Defects;
 import io.kagami.mirror.coordinator.stop.Receipts;
 import io.kagami.mirror.coordinator.stop.StopCommands;
@@ -85,6 +86,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     private final Syncs syncs;
     private final TopicStarter starter;
     private final Discovery discovery;
+    private final Assessor assessor;
     private final Receipts receipts;
     private final ConsistentCuts cuts;
     private final CutWatch cutWatch;
@@ -115,20 +117,21 @@ public final class MirrorCoordinator implements CoordinatorCalls {
         this.checkpoints = new LagCheckpoints(mirror, source, leaders, syncs, lags);
         this.cuts = new ConsistentCuts(mirror, source, leaders, syncs, this::hasReceipt, discovery::run);
         this.cutWatch = new CutWatch(mirror, cuts);
-        this.receipts = new Receipts(mirror, source, leaders, syncs, lags, cuts, this::onReceipt);
+        this.assessor = new Assessor(mirror, source, leaders, syncs, lags, cuts);
+        this.receipts = new Receipts(mirror, source, leaders, syncs, lags, assessor, this::onReceipt);
         Tails tails = new Tails(mirror, source, peers, receipts);
         this.tailWatch = new TailWatch(mirror, source, tails);
         this.tailSalvage = new TailSalvage(mirror, source, tails);
 
         this.switchovers =
                 new Switchovers(mirror, term, source, leaders, new ForwardReports(leaders, syncs::groupsOnSource));
-        this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, receipts, switchovers);
+        this.stops = new StopCommands(mirror, source, leaders, discovery, syncs, assessor, receipts, switchovers);
         this.forwards = new ForwardCommand(mirror, term, source, leaders, stops::cancelDrains);
         this.commands = new MirrorCommands(mirror, source, leaders, discovery, syncs, stops);
         this.restores = new Restores(mirror, source, leaders, syncs.failoverChanges());
         this.pushes = new Pushes(mirror, term, source, peers, syncs, tails);
         this.operations = new Operations(mirror, term, this::command);
-        this.descriptions = new Descriptions(mirror, source, receipts, tails::sourceEnds);
+        this.descriptions = new Descriptions(mirror, source, assessor, receipts, tails::sourceEnds);
     }
 
     public void begin(LagStore.Checkpoint storedLag, Map<String, ByteBuffer> coveredRows) {
@@ -346,7 +349,17 @@ public final class MirrorCoordinator implements CoordinatorCalls {
     @Override
     public CompletionStage<CheckClusterMirrorResponse> check(TopicRequest request, long maxLagMs) {
         return Stages.of(response -> new ReadinessCheck(
-                        mirror, source, leaders, syncs, discovery, receipts, tailWatch, request, maxLagMs, response)
+                        mirror,
+                        source,
+                        leaders,
+                        syncs,
+                        discovery,
+                        assessor,
+                        descriptions,
+                        tailWatch,
+                        request,
+                        maxLagMs,
+                        response)
                 .begin());
     }
 
@@ -382,7 +395,7 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     @Override
     public CompletionStage<Map<MirrorPartition, OffsetGap>> gapsOf(List<MirrorPartition> partitions) {
-        return receipts.gaps().of(partitions);
+        return assessor.gaps().of(partitions);
     }
 
     @Override
@@ -413,7 +426,8 @@ public final class MirrorCoordinator implements CoordinatorCalls {
 
     private Stream<MirrorSync> drains() {
         return operations.list().stream()
-                .filter(operation -> operation.kind() == MirrorOperation.Kind.DRAIN)
+                .filter(operation -> operation.kind() == MirrorOperation.Kind.DRAIN
+                        && operation.state() != MirrorOperation.State.STOPPING)
                 .map(MirrorOperation::waitingFor)
                 .filter(Objects::nonNull)
                 .map(reason -> new MirrorSync(

@@ -199,12 +199,19 @@ final class PartitionLifecycle implements AlignmentOwner, StateWriter.Listener {
             return;
         }
         evaluatedFor = wanted;
+        // A new partition of the mirror must still get its offset gap, and its groups the offsets of the cut.
+        boolean needsSteps = mirror.cluster()
+                .topic(id.topic())
+                .map(topic -> topic.role().lastStop())
+                .filter(stop -> stop.hasOffsetGap() || stop.isConsistent())
+                .isPresent();
         // A partition that a client has added to a stopped topic has nothing to stop. An offline log may hold records.
         boolean empty = mirror.leadership().released(id)
-                || mirror.local()
-                        .position(id)
-                        .map(log -> log.startOffset() == log.endOffset())
-                        .orElse(false);
+                || (!needsSteps
+                        && mirror.local()
+                                .position(id)
+                                .map(log -> log.startOffset() == log.endOffset())
+                                .orElse(false));
         long rearmMs = RetryPolicy.backoffMs(
                 state() == null ? 1 : Math.max(1, state().retryAttempt()),
                 mirror.options().retry().initialMs(),

@@ -63,6 +63,7 @@ final class StopRunner {
                 .filter(topic -> topic.topicId().equals(part.id().topicId()))
                 .ifPresent(topic -> {
                     Failpoint.reached("stop:begun");
+                    part.note(StopSequence.Step.CLOSE.doing());
                     waves.add(topic.name(), new Run(part, topic, done)::start);
                 });
     }
@@ -188,7 +189,7 @@ final class StopRunner {
                 return;
             }
             Failpoint.reached("stop:after-" + sequence.step().name().toLowerCase(Locale.ROOT));
-            part.note(null);
+            part.note(next.step().doing());
             sequence = next;
             next();
         }

@@ -26,6 +26,14 @@ public record Flow(MirrorExecutor loop) {
         return Stages.of(done -> loop.after(ms, () -> done.complete(null)));
     }
 
+    /** Completes with the fallback if the stage takes longer. The stage must complete on the loop, and is not cancelled. */
+    public <T> CompletableFuture<T> within(long ms, CompletionStage<T> stage, T fallback) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        MirrorExecutor.Cancel timer = loop.after(ms, () -> result.complete(fallback));
+        Stages.forward(stage.whenComplete((value, failure) -> timer.cancel()), result);
+        return result;
+    }
+
     /** Turns an exception of the step into a failed future. */
     public static <T> CompletableFuture<T> attempt(Supplier<? extends CompletionStage<T>> step) {
         return CompletableFuture.completedFuture(step).thenCompose(Supplier::get);

@@ -158,6 +158,12 @@ public interface LocalCluster {
     /** Whether a full disk, of any node, keeps the partition from taking records. Every node can tell. */
     boolean lacksSpace(MirrorPartition partition);
 
+    /** The names of the topic's partitions that cannot commit a write, because they have no leader or are below min ISR. */
+    List<String> unavailablePartitions(String topic);
+
+    /** The same for the internal topics that store the states and the receipts. */
+    List<String> unavailableStores();
+
     /** Names the full disks of the cluster and the remedy; empty if there is none. */
     Optional<String> fullDisks();
 

@@ -48,6 +48,9 @@ public interface LossLedger {
      */
     CompletionStage<List<LedgerEntry>> salvages(SalvageQuery query);
 
+    /** The stored entries that have the identity of one of these, acknowledged or not. */
+    CompletionStage<List<LedgerEntry>> entries(List<LedgerEntry> keys);
+
     /** Counts the unacknowledged entries that match. It reads the whole ledger. */
     CompletionStage<Long> countUnacknowledged(Predicate<LedgerEntry> which);
 

@@ -16,8 +16,8 @@ public final class FailoverLosses {
                 .map(part -> FailoverLoss.ofReceipt(
                         receipt.stoppedAtMs(),
                         receipt.drained(),
-                        part.recordsBehind(),
-                        part.sourceSilent(),
+                        Math.max(part.recordsBehind(), part.truncatedOffsets()),
+                        part.sourceSilent() || part.recordsBehind() < 0,
                         part.sourceEndAgeMs(),
                         part.msBehind(),
                         part.aborted().size()))

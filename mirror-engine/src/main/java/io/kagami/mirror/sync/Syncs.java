@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.core.cut.GroupOffsets;
-import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.MirrorExecutor;
 import io.kagami.mirror.loop.Stages;
@@ -63,6 +62,7 @@ import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The entry point of this package: syncs group offsets and topic configs, each at its own interval. Used on the mirror's loop only. */
 public final class Syncs {
@@ -334,24 +334,9 @@ public final class Syncs {
                 .collect(Collectors.partitioningBy(this::isExpected));
         add(findings, Severity.ERROR, FindingKind.CONFIG, expected.get(false));
         add(findings, Severity.WARNING, FindingKind.CONFIG, expected.get(true));
-        add(findings, Severity.ERROR, FindingKind.CONFIG, groupConfigs.differences(topics));
-        add(findings, Severity.UNKNOWN, FindingKind.CONFIG, groupConfigs.failures(topics));
         add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.denials());
         add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.localChoices(topics));
-        add(
-                findings,
-                Severity.ERROR,
-                FindingKind.GROUP_OFFSETS,
-                comparison.differences(topics, row -> !row.isExpected()));
-        add(
-                findings,
-                Severity.WARNING,
-                FindingKind.GROUP_OFFSETS,
-                comparison.differences(topics, row -> row.isExpected()));
-        add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.unsynced(topics));
-        add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.repeats(topics));
-        add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.deadLetterQueues(topics));
-        add(findings, Severity.ERROR, FindingKind.GROUP_OFFSETS, groupSync.refused(topics));
+        findings.addAll(groupFindings(topics));
         AccessReport access = acls.verify(topics);
         add(findings, Severity.ERROR, FindingKind.ACLS, access.differences());
         add(findings, Severity.WARNING, FindingKind.ACLS, access.warnings());
@@ -364,6 +349,34 @@ public final class Syncs {
             add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, List.of(StatusCode.GROUPS_FILTERED.of()));
         }
         return findings;
+    }
+
+    /** How the groups of these topics differ from the source's. Every report selects from this list; the severities are those of a verification. */
+    private List<MirrorFinding> groupFindings(List<String> topics) {
+        List<MirrorFinding> findings = new ArrayList<>();
+        add(
+                findings,
+                Severity.ERROR,
+                FindingKind.GROUP_OFFSETS,
+                comparison.differences(topics, row -> !row.isExpected()));
+        add(
+                findings,
+                Severity.WARNING,
+                FindingKind.GROUP_OFFSETS,
+                comparison.differences(topics, row -> row.isExpected()));
+        add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.unsynced(topics));
+        add(findings, Severity.ERROR, FindingKind.GROUP_OFFSETS, groupSync.refused(topics));
+        add(findings, Severity.WARNING, FindingKind.GROUP_OFFSETS, groupSync.repeats(topics));
+        add(findings, Severity.ERROR, FindingKind.CONFIG, groupConfigs.differences(topics));
+        add(findings, Severity.UNKNOWN, FindingKind.CONFIG, groupConfigs.failures(topics));
+        add(findings, Severity.WARNING, FindingKind.CONFIG, groupConfigs.deadLetterQueues(topics));
+        return findings;
+    }
+
+    private Stream<Notice> groupDifferences(List<String> topics) {
+        return topics.isEmpty()
+                ? Stream.empty()
+                : groupFindings(topics).stream().map(MirrorFinding::notice).distinct();
     }
 
     /** Whether the topic config is excluded, or belongs to a feature that Kagami does not have. */
@@ -396,11 +409,9 @@ public final class Syncs {
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */
     public List<Notice> differences(String topic) {
         List<Notice> differences = new ArrayList<>(configSync.differences(topic));
-        differences.addAll(comparison.differences(List.of(topic), row -> true));
-        differences.addAll(groupSync.differences(topic));
-        differences.addAll(groupConfigs.differences(List.of(topic)));
-        differences.addAll(groupConfigs.failures(List.of(topic)));
-        differences.addAll(groupConfigs.deadLetterQueues(List.of(topic)));
+        Stream.concat(groupDifferences(List.of(topic)), groupSync.differences(topic).stream())
+                .distinct()
+                .forEach(differences::add);
         differences.addAll(clamp.differences(topic));
         differences.addAll(groupsAtStop.differences(topic));
         differences.addAll(acls.differences());
@@ -414,22 +425,31 @@ public final class Syncs {
 
     public List<MirrorSync> report() {
         SyncNotes configNotes = new SyncNotes(List.of(), configs.last().notes(), List.of());
-        return List.of(groupsReport(), configs.report(configNotes), acls.report());
+        return List.of(
+                groupsReport(activeTopics().stream().map(LocalTopic::name).toList()),
+                configs.report(configNotes),
+                acls.report());
     }
 
-    private MirrorSync groupsReport() {
-        List<Notice> differences = new ArrayList<>();
-        List<String> topics = activeTopics().stream().map(LocalTopic::name).toList();
-        if (!topics.isEmpty()) {
-            // While a topic is mirrored, a clamped offset is ordinary lag.
-            differences.addAll(comparison.differences(topics, row -> row.difference() != GroupDifference.CLAMPED));
-            differences.addAll(groupSync.unsynced(topics));
-            differences.addAll(groupSync.repeats(topics));
-            differences.addAll(groupConfigs.deadLetterQueues(topics));
-            differences.addAll(groupConfigs.differences(topics));
-            differences.addAll(groupConfigs.failures(topics));
-            differences.addAll(groupSync.refused(topics));
-        }
+    /** As {@link #report()}, without the differences of other topics. */
+    public List<MirrorSync> report(List<LocalTopic> topics) {
+        List<String> active = topics.stream()
+                .filter(topic -> topic.role().isMirrored())
+                .map(LocalTopic::name)
+                .toList();
+        List<Notice> access = new ArrayList<>(acls.verify(active).differences());
+        access.addAll(acls.credentialDifferences());
+        return List.of(
+                groupsReport(active),
+                configs.report(new SyncNotes(List.of(), configSync.notes(topics), List.of())),
+                acls.timer().report(new SyncNotes(List.of(), access, List.of())));
+    }
+
+    private MirrorSync groupsReport(List<String> topics) {
+        // While a topic is mirrored, a clamped offset is ordinary lag.
+        List<Notice> differences = groupDifferences(topics)
+                .filter(notice -> !notice.is(StatusCode.GROUPS_CLAMPED))
+                .toList();
         List<Notice> warnings = new ArrayList<>(moves.warnings());
         warnings.addAll(groupConfigs.denials());
 

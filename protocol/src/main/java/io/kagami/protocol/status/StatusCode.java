@@ -101,6 +101,8 @@ public enum StatusCode {
     OFFSET_GAP_RATE_UNKNOWN(
             "the offset gap cannot be estimated, because the source's rate was never measured for these partitions: {names}",
             Remedy.GIVE_OFFSET_GAP),
+    OFFSET_GAP_RATE_ASSUMED(
+            "the source's rate was never measured for these partitions, so their offset gap assumes the mirror's highest: {names}"),
     OFFSET_GAP_TOO_LARGE(
             "the offset gap of these partitions would exceed {limit} offsets, or the largest offset: {names}",
             Remedy.GIVE_OFFSET_GAP),
@@ -567,6 +569,14 @@ public enum StatusCode {
     RECOPY_BEGAN("a recopy of {topics} began while the command ran", Remedy.REPEAT),
     ALREADY_STOPPED("the topic was already stopped at {time}: {receipt}"),
     STOP_WITHOUT_SOURCE("the source did not respond; a stop works without it, a drain does not"),
+    STOP_AWAITS_LEADERS("the failover waits until all partitions of these topics have a leader: {names}"),
+    STOP_BLOCKED("the failover would not finish now: {reason}"),
+    STOP_INCLUDES_UNALIGNED(
+            "these topics are not aligned with the source, but their logs have the cut, and the others need them: {names}"),
+    STOP_MISSED_TOPICS(
+            "these topics joined the mirror during the failover and are still read-only, so repeat it for them: {names}"),
+    RECORDS_LEFT_OUT("{text}"),
+    PARTITIONS_LEFT_OUT("the source has {source} partitions, of which {destination} were mirrored"),
     STOP_PENDING(
             "the stop is recorded and still in progress; not all partitions are writable yet< ({partitions})><; {disks}><. {quorum}>"),
     RECEIPT_PENDING("all partitions are writable, but the receipt is not written yet<; {disks}><. {quorum}>"),

@@ -10,6 +10,7 @@ import io.kagami.mirror.core.stop.Receipt.AbortedTransaction;
 import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import io.kagami.protocol.JsonText;
+import io.kagami.protocol.status.Consequence;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -143,6 +144,17 @@ public final class LedgerJson {
         if (!receipt.differences().isEmpty()) {
             map.put("differences", receipt.differences());
         }
+        if (!receipt.differenceCodes().isEmpty()) {
+            map.put(
+                    "differenceCodes",
+                    receipt.differenceCodes().stream()
+                            .map(each -> new TreeMap<>(Map.of(
+                                    "code",
+                                    each.code(),
+                                    "consequence",
+                                    each.consequence().name())))
+                            .toList());
+        }
         return JsonText.write(map);
     }
 
@@ -166,6 +178,15 @@ public final class LedgerJson {
         }
         if (partition.offsetGap() != null) {
             map.put("offsetGap", offsetGap(partition.offsetGap()));
+        }
+        if (partition.truncated() != null) {
+            map.put(
+                    "truncated",
+                    new TreeMap<>(Map.of(
+                            "offsets",
+                            partition.truncated().offsets(),
+                            "salvaged",
+                            partition.truncated().salvaged())));
         }
         return map;
     }
@@ -271,7 +292,13 @@ public final class LedgerJson {
                                 ? in.object("cut", cut -> new Receipt.Cut(cut.number("ageMs"), cut.flag("counted")))
                                 : null,
                         in.has("cutMissed") && in.flag("cutMissed"),
-                        in.texts("maySkip")));
+                        in.texts("maySkip"),
+                        in.has("differenceCodes")
+                                ? in.list(
+                                        "differenceCodes",
+                                        each -> new Receipt.Difference(
+                                                each.text("code"), Consequence.named(each.text("consequence"))))
+                                : List.of()));
     }
 
     private static PartitionReceipt readPartition(Fields in) {
@@ -301,6 +328,11 @@ public final class LedgerJson {
                                 "offsetGap",
                                 gap -> new Receipt.Gap(
                                         gap.number("startOffset"), gap.number("endOffset"), gap.flag("estimated")))
+                        : null,
+                in.has("truncated")
+                        ? in.object(
+                                "truncated",
+                                range -> new Receipt.Truncated(range.number("offsets"), range.flag("salvaged")))
                         : null);
     }
 

@@ -129,32 +129,48 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
                 Receipt::withoutGroups);
     }
 
+    @Override
+    public CompletionStage<List<LedgerEntry>> entries(List<LedgerEntry> keys) {
+        return find(
+                keys.stream().map(LedgerJson::identity).collect(Collectors.toSet()),
+                false,
+                LedgerJson::readEntry,
+                LedgerJson::identity);
+    }
+
     private CompletionStage<List<Receipt>> find(Set<String> identities, UnaryOperator<Receipt> abridge) {
+        return find(identities, true, text -> abridge.apply(LedgerJson.readReceipt(text)), LedgerJson::identity);
+    }
+
+    private <T> CompletionStage<List<T>> find(
+            Set<String> identities, boolean receipts, Function<String, T> parse, Function<T, String> identityOf) {
         if (identities.isEmpty() || topic.partitions() == 0) {
             return CompletableFuture.completedFuture(List.of());
         }
-        Map<String, Receipt> found = new LinkedHashMap<>();
+        Map<String, T> found = new LinkedHashMap<>();
         return router.call(0, ledger -> ledger.locate(identities))
-                .thenCompose(offsets -> scan(new TreeSet<>(offsets), 0, receipt -> {
-                    String identity = LedgerJson.identity(receipt);
+                .thenCompose(offsets -> scan(new TreeSet<>(offsets), 0, receipts, text -> {
+                    T value = parse.apply(text);
+                    String identity = identityOf.apply(value);
                     if (identities.contains(identity)) {
-                        found.putIfAbsent(identity, abridge.apply(receipt));
+                        found.putIfAbsent(identity, value);
                     }
                 }))
                 .thenApply(done -> List.copyOf(found.values()));
     }
 
     /** Reads the pages that have these offsets, one at a time. */
-    private CompletionStage<Void> scan(NavigableSet<Long> offsets, long fromOffset, Consumer<Receipt> each) {
+    private CompletionStage<Void> scan(
+            NavigableSet<Long> offsets, long fromOffset, boolean receipts, Consumer<String> each) {
         Long next = fromOffset < 0 ? null : offsets.ceiling(fromOffset);
         if (next == null) {
             return CompletableFuture.completedFuture(null);
         }
-        return read(next, true)
+        return read(next, receipts)
                 .thenComposeAsync(
                         page -> {
-                            page.lines().forEach(line -> each.accept(LedgerJson.readReceipt(line.text())));
-                            return scan(offsets, page.nextOffset(), each);
+                            page.lines().forEach(line -> each.accept(line.text()));
+                            return scan(offsets, page.nextOffset(), receipts, each);
                         },
                         Tasks.blocking("ledger-read"));
     }

@@ -374,6 +374,32 @@ public final class ClusterMetadataPort implements LocalCluster {
     }
 
     @Override
+    public List<String> unavailablePartitions(String name) {
+        ClusterImage image = cluster.image();
+        TopicImage topic = image.topics().get(name);
+        if (topic == null) {
+            return List.of();
+        }
+        ReplicationPolicy policy = image.policy(topic);
+        List<String> names = new ArrayList<>();
+        for (int number = 0; number < topic.partitions(); number++) {
+            PartitionImage partition = topic.partition(number);
+            if (partition.leader() == PartitionImage.NO_LEADER
+                    || partition.isr().size() < policy.minIsr(partition)) {
+                names.add(name + "-" + number);
+            }
+        }
+        return names;
+    }
+
+    @Override
+    public List<String> unavailableStores() {
+        return Stream.of(OwnTopics.MIRROR_STATE, OwnTopics.MIRROR_LEDGER)
+                .flatMap(name -> unavailablePartitions(name).stream())
+                .toList();
+    }
+
+    @Override
     public Optional<String> fullDisks() {
         return fullDisks.get().describe();
     }

@@ -3,7 +3,9 @@ package io.kagami.mirror.coordinator.inspect;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.start.LeftOutRanges;
+import io.kagami.mirror.coordinator.stop.Assessor;
 import io.kagami.mirror.coordinator.stop.Receipts;
+import io.kagami.mirror.coordinator.stop.core.StopRules;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.start.LeftOut;
@@ -48,6 +50,7 @@ public final class Descriptions {
 
     private final MirrorContext mirror;
     private final SourceCluster source;
+    private final Assessor assessor;
     private final Receipts receipts;
     private final Function<LocalTopic, Map<Integer, Long>> endsSinceStop;
 
@@ -55,10 +58,12 @@ public final class Descriptions {
     public Descriptions(
             MirrorContext mirror,
             SourceCluster source,
+            Assessor assessor,
             Receipts receipts,
             Function<LocalTopic, Map<Integer, Long>> endsSinceStop) {
         this.mirror = mirror;
         this.source = source;
+        this.assessor = assessor;
         this.receipts = receipts;
         this.endsSinceStop = endsSinceStop;
     }
@@ -75,7 +80,7 @@ public final class Descriptions {
                         .map(topic -> new TopicLoss(topic.name(), loss(topic, statuses.of(topic.name()))))
                         .toList()
                 : List.of();
-        Long offsetsAgeMs = receipts.offsetsAgeMs(mirror.cluster().topicsOf(mirror.name()).stream()
+        Long offsetsAgeMs = assessor.offsetsAgeMs(mirror.cluster().topicsOf(mirror.name()).stream()
                 .filter(topic -> !topic.role().isStopped() && !statuses.isDeletedOnSource(topic.name()))
                 .toList());
         MirrorHealth health = new MirrorHealth(
@@ -84,7 +89,7 @@ public final class Descriptions {
                 held,
                 losses,
                 offsetsAgeMs,
-                receipts.cuts().status());
+                assessor.cuts().status());
         List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()
                 .sorted(Comparator.comparing(LocalTopic::name))
                 .map(topic -> topic(topic, statuses.of(topic.name()), withPartitions))
@@ -109,6 +114,10 @@ public final class Descriptions {
     private List<Notice> notes(StatusSnapshot statuses, List<Notice> others) {
         List<Notice> notes = new ArrayList<>();
         mirror.cluster().quorumProblem().map(StatusCode.QUORUM_UNAVAILABLE::of).ifPresent(notes::add);
+        StopRules.waitingFor(mirror.cluster().topicsOf(mirror.name()).stream()
+                        .filter(topic -> topic.role().isStopping())
+                        .flatMap(topic -> statuses.of(topic.name()).stream()))
+                .ifPresent(notes::add);
         notes.addAll(source.notes());
         mirror.cluster().fullDisks().ifPresent(disks -> notes.add(StatusCode.DISK_FULL.of(disks)));
         statuses.all()

@@ -5,16 +5,20 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.coordinator.push.Pushes;
 import io.kagami.mirror.coordinator.start.Discovery;
+import io.kagami.mirror.coordinator.stop.Assessor;
 import io.kagami.mirror.coordinator.stop.Defects;
-import io.kagami.mirror.coordinator.stop.PendingStop;
-import io.kagami.mirror.coordinator.stop.Receipts;
+import io.kagami.mirror.coordinator.stop.FailoverOptions;
 import io.kagami.mirror.coordinator.stop.Upstream;
 import io.kagami.mirror.coordinator.tail.TailWatch;
+import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.lag.FailoverLag;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -33,12 +37,14 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorSync;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
@@ -61,13 +67,18 @@ public final class ReadinessCheck {
     private final PartitionLeaders leaders;
     private final Syncs syncs;
     private final Discovery discovery;
-    private final Receipts receipts;
+    private final Assessor assessor;
+    private final Descriptions descriptions;
     private final TailWatch tails;
     private final CompletableFuture<CheckClusterMirrorResponse> response;
     private final TopicSelector selected;
     private final TopicRequest request;
     private final long maxLagMs;
     private final List<MirrorFinding> findings = new ArrayList<>();
+
+    /** By kind, the ledger's unacknowledged entries for a part of the mirror's topics. */
+    private final Map<String, Long> selectedLosses = new HashMap<>();
+
     private TopicSelection selection;
     private List<LocalTopic> active;
     private Set<String> sourceTopics = Set.of();
@@ -84,14 +95,16 @@ public final class ReadinessCheck {
             PartitionLeaders leaders,
             Syncs syncs,
             Discovery discovery,
-            Receipts receipts,
+            Assessor assessor,
+            Descriptions descriptions,
             TailWatch tails,
             TopicRequest request,
             long maxLagMs,
             CompletableFuture<CheckClusterMirrorResponse> response) {
         this.leaders = leaders;
         this.discovery = discovery;
-        this.receipts = receipts;
+        this.assessor = assessor;
+        this.descriptions = descriptions;
         this.tails = tails;
         this.response = response;
         this.selected = TopicSelection.selector(request.topics(), request.exclude());
@@ -179,11 +192,32 @@ public final class ReadinessCheck {
                 .toList();
     }
 
+    private boolean isPartial() {
+        return !mirror.topicNames().stream().allMatch(selected::matches);
+    }
+
+    private CompletableFuture<?> countSelectedLosses(Flow flow) {
+        Set<String> names = Set.copyOf(selection.names());
+        Set<String> open = isPartial() ? mirror.ledger().countAll(mirror.name()).keySet() : Set.of();
+        List<LedgerEntry.Kind> kinds = Stream.of(LedgerEntry.Kind.values())
+                .filter(kind -> open.contains(kind.name()))
+                .toList();
+        return flow.each(kinds, 1, kind -> flow.on(mirror.ledger()
+                        .countUnacknowledged(entry -> entry.kind() == kind
+                                && mirror.name().equals(entry.mirror())
+                                && names.contains(entry.topic())))
+                .thenAccept(count -> selectedLosses.put(kind.name(), count)));
+    }
+
     private void countLosses(Runnable then) {
-        mirror.whenDone(mirror.ledger().refreshCount(mirror.name()), counted -> then.run(), failure -> {
-            add(Severity.WARNING, FindingKind.LEDGER, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
-            then.run();
-        });
+        Flow flow = new Flow(mirror.executor());
+        mirror.whenDone(
+                flow.on(mirror.ledger().refreshCount(mirror.name())).thenCompose(done -> countSelectedLosses(flow)),
+                counted -> then.run(),
+                failure -> {
+                    add(Severity.WARNING, FindingKind.LEDGER, StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+                    then.run();
+                });
     }
 
     private void readDestination() {
@@ -198,8 +232,34 @@ public final class ReadinessCheck {
         discovery
                 .unmirrored(selected, sourceTopics)
                 .forEach((topic, reason) -> findings.add(FindingKind.NOT_MIRRORED.of(Severity.ERROR, topic, reason)));
-        readDefects(() -> syncs.compareGroups(
-                () -> leaders.statusesOfAllBrokers(names(), statuses -> response.complete(result(statuses)))));
+        readDefects(() -> syncs.compareGroups(() -> leaders.statusesOfAllBrokers(names(), this::assess)));
+    }
+
+    private void assess(StatusSnapshot statuses) {
+        FailoverOptions options =
+                FailoverOptions.of(mirror.config().failover().applyTo(OperationRequest.stop("", request, 0)));
+        Stages.forward(
+                assessor.forecast(active, statuses, options).thenApply(forecast -> result(statuses, forecast)),
+                response);
+    }
+
+    /** Adds the refusals that no other finding explains, and the risks. The findings about states and replicas name the stalls. */
+    private void checkFailover(StatusSnapshot statuses, Assessor.Forecast forecast) {
+        boolean lacksCut = findings.stream().anyMatch(found -> found.notice().is(StatusCode.CUT_ABSENT));
+        Findings obstacles = new Findings();
+        forecast.assessment().refusals().forEach((topic, refusal) -> {
+            boolean named = (refusal.is(StatusCode.STOP_OF_UNKNOWN) || refusal.is(StatusCode.STOP_OF_UNALIGNED))
+                    ? statuses.of(topic).stream().anyMatch(part -> part.reportedPhase() != Phase.MIRRORING)
+                    : lacksCut && refusal.is(StatusCode.CUT_UNPROVEN);
+            if (!named) {
+                obstacles.add(refusal, topic);
+            }
+        });
+        findings.addAll(obstacles.as(Severity.ERROR, FindingKind.STATE));
+        forecast.warnings().stream()
+                .filter(notice ->
+                        Consequence.of(notice) == Consequence.LOSES || Consequence.of(notice) == Consequence.SKIPS)
+                .forEach(notice -> add(Severity.WARNING, FindingKind.GROUP_OFFSETS, notice));
     }
 
     /** An unreadable ledger may hide a finding. */
@@ -217,7 +277,7 @@ public final class ReadinessCheck {
     }
 
     /** A failover loses nothing more of a topic that the source has deleted, but all of one that it has created again. */
-    private void checkIdentities(StatusSnapshot statuses) {
+    private void checkIdentities(StatusSnapshot statuses, Assessor.Forecast forecast) {
         Stream.concat(active.stream(), stopped().stream().filter(topic -> !mirror.hasPushed(topic.name())))
                 .filter(topic -> sourceTopics.contains(topic.name()) && !source.same(SourceKey.of(topic, 0)))
                 .forEach(topic -> findings.add(FindingKind.NOT_MIRRORED.of(
@@ -229,9 +289,8 @@ public final class ReadinessCheck {
         for (LocalTopic topic : active) {
             boolean exists = sourceTopics.contains(topic.name());
 
-            boolean canFailOver = PendingStop.forceReason(mirror, topic, statuses) == null
-                    && statuses.of(topic.name()).stream()
-                            .allMatch(part -> part.log().isPresent());
+            boolean canFailOver = !forecast.assessment().refusals().containsKey(topic.name())
+                    && !forecast.stalls().containsKey(topic.name());
             if (!exists && canFailOver && statuses.isDeletedOnSource(topic.name())) {
                 deleted.add(StatusCode.TOPIC_DELETED.of(), topic.name());
             } else {
@@ -242,8 +301,8 @@ public final class ReadinessCheck {
         active = remaining;
     }
 
-    private CheckClusterMirrorResponse result(StatusSnapshot statuses) {
-        checkIdentities(statuses);
+    private CheckClusterMirrorResponse result(StatusSnapshot statuses, Assessor.Forecast forecast) {
+        checkIdentities(statuses, forecast);
         selection
                 .refused()
                 .forEach(result -> findings.add(Findings.refused(Severity.ERROR, FindingKind.NO_MATCH, result)));
@@ -266,18 +325,22 @@ public final class ReadinessCheck {
         findings.addAll(chain.findings());
         List<Notice> problems = syncs.problems(names());
         problems.forEach(problem -> add(Severity.ERROR, FindingKind.SYNC, problem));
-        syncs.report().forEach(this::checkSync);
+        (isPartial() ? syncs.report(selection.topics()) : syncs.report()).forEach(this::checkSync);
         if (!withoutOffsets().isEmpty() && problems.isEmpty()) {
             add(
                     Severity.ERROR,
                     FindingKind.SYNC,
                     StatusCode.OFFSETS_NOT_SYNCED.of().with(Notice.SUBJECTS, Texts.some(withoutOffsets())));
         }
-        CutStatus cut = active.isEmpty() ? null : receipts.cuts().status();
+        CutStatus cut = active.isEmpty() ? null : assessor.cuts().status();
         if (cut != null) {
             checkCut(cut);
         }
-        mirror.ledger().countAll(mirror.name()).forEach((kind, entries) -> {
+        checkFailover(statuses, forecast);
+        Map<String, Long> counts = new TreeMap<>(mirror.ledger().countAll(mirror.name()));
+        counts.putAll(selectedLosses);
+        counts.values().removeIf(entries -> entries == 0);
+        counts.forEach((kind, entries) -> {
             Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());
             add(Severity.WARNING, FindingKind.LEDGER, losses);
         });
@@ -288,7 +351,7 @@ public final class ReadinessCheck {
                 active.stream().mapToInt(LocalTopic::partitions).sum(),
                 lagMs < 0 || chain.lagMs() < 0 ? -1 : lagMs + chain.lagMs(),
                 List.copyOf(findings),
-                receipts.offsetsAgeMs(active),
+                assessor.offsetsAgeMs(active),
                 cut);
     }
 
@@ -335,14 +398,6 @@ public final class ReadinessCheck {
                             .ifPresent(problem -> lags.add(problem.with("stall", stall), id + figures));
                 }
             }
-            // Unknown and unaligned partitions are already named by their states.
-            Notice refusal = PendingStop.forceReason(mirror, topic, statuses);
-            if (refusal != null
-                    && (topic.role().isRestoring()
-                            || statuses.of(topic.name()).stream()
-                                    .allMatch(part -> part.reportedPhase() == Phase.MIRRORING))) {
-                states.add(refusal, topic.name());
-            }
             defects.findings(topic.name(), statuses)
                     .forEach(notice -> findings.add(FindingKind.RECORDS.of(Severity.ERROR, topic.name(), notice)));
             int onSource = source.partitions(topic.name());
@@ -358,7 +413,6 @@ public final class ReadinessCheck {
 
     /** A finding names only its first few subjects, so they must be those that describe lists first. */
     private List<LocalTopic> worstFirst(Map<PartitionName, PartitionStatus> reported) {
-        Descriptions descriptions = new Descriptions(mirror, source, receipts, topic -> Map.of());
         Map<TopicSummary, LocalTopic> ranked = new TreeMap<>(TopicSummary.WORST_FIRST);
         active.forEach(topic -> ranked.put(descriptions.summary(topic, partitions(topic, reported)), topic));
         return List.copyOf(ranked.values());

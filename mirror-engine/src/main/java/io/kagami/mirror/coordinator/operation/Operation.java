@@ -191,6 +191,6 @@ public final class Operation {
                 total,
                 idleMs(),
                 null,
-                isDraining() || request.kind() == Kind.HANDOVER ? waitingFor.get() : null);
+                hasEnded() ? null : waitingFor.get());
     }
 }

@@ -1,11 +1,12 @@
 package io.kagami.mirror.coordinator.push;
 
+import io.kagami.mirror.coordinator.push.core.HandoverState;
+import io.kagami.mirror.coordinator.stop.core.ReceiptDraft;
 import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.push.PushProgress;
-import io.kagami.mirror.core.start.LeftOut;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.ReceiptGroups;
 import io.kagami.mirror.loop.Flow;
@@ -107,7 +108,7 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
             }
             for (MirrorPartition id : topic.partitions()) {
                 long end = logs.get(id.partition()).endOffset();
-                if (end < endOffset(id) || (end > endOffset(id) && !mayHaveGrown)) {
+                if (!HandoverState.isIntact(endOffset(id), end, mayHaveGrown)) {
                     throw new Halt(StatusCode.PUSH_DIFFERS
                             .of(Math.min(end, endOffset(id)), "its log now ends at offset " + end)
                             .with(Notice.SUBJECTS, id));
@@ -121,26 +122,8 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
     }
 
     private Receipt receipt(ReceiptGroups groups, Set<String> different, List<Notice> notices) {
-        List<Receipt.PartitionReceipt> partitions = topic.partitions().stream()
-                .map(id -> new Receipt.PartitionReceipt(
-                        id.partition(),
-                        -1,
-                        endOffset(id),
-                        -1,
-                        endOffset(id),
-                        endOffset(id),
-                        0,
-                        0,
-                        0,
-                        0,
-                        false,
-                        List.of(),
-                        null,
-                        LeftOut.NONE))
-                .toList();
-        List<String> differences = Stream.concat(
+        List<Notice> differences = Stream.concat(
                         PushResults.naming(StatusCode.HANDOVER_OFFSETS_DIFFER, different), notices.stream())
-                .map(Notice::cause)
                 .toList();
         boolean forced = peers.mirror().cluster().operations().of(peers.mirror().name()).stream()
                 .map(StoredOperation::request)
@@ -148,23 +131,16 @@ record HandoverEnd(PushPeers peers, PushedTopic topic) {
                         && request.kind() == MirrorOperation.Kind.HANDOVER
                         && request.selection().permits().contains(Permit.FORCE)
                         && request.selection().topics().contains(topic.name()));
-        return new Receipt(
+        ReceiptDraft draft = new ReceiptDraft(
                 peers.mirror().name(),
-                topic.name(),
-                topic.topicId(),
-                topic.push().index(),
                 peers.client().cluster().pinned(),
-                peers.flow().loop().nowMs(),
-                true,
-                forced,
-                partitions,
-                groups.rows(),
+                groups,
                 differences,
-                groups.omitted(),
-                null,
-                true,
-                null,
-                false,
-                List.of());
+                peers.mirror().cluster().supports(Feature.RECEIPT_CODES));
+        return draft.ofHandover(
+                topic,
+                topic.partitions().stream().map(this::endOffset).toList(),
+                forced,
+                peers.flow().loop().nowMs());
     }
 }

@@ -28,6 +28,7 @@ import org.slf4j.LoggerFactory;
 public final class Defects {
     private static final Logger LOG = LoggerFactory.getLogger(Defects.class);
     private static final long REVIEW_MS = 60_000;
+    private static final int DAMAGED_RANGES_MAX = 20;
 
     /** By topic. */
     private final Map<String, List<LedgerEntry>> entries;
@@ -63,12 +64,11 @@ public final class Defects {
         return notices(topic, statuses, LedgerEntry::isFinding);
     }
 
-    /** What the topic's receipt names. A recopy is no remedy then. */
-    List<String> differences(String topic, StatusSnapshot statuses) {
-        Stream<String> damaged = Stream.of(topic, "")
-                .filter(damage::containsKey)
-                .map(name -> Texts.named(damage.get(name), Notice::cause));
-        return Stream.concat(notices(topic, statuses, entry -> true).stream().map(Notice::cause), damaged)
+    /** What a failover of the topic names. */
+    List<Notice> differences(String topic, StatusSnapshot statuses) {
+        Stream<Notice> damaged = Stream.of(topic, "")
+                .flatMap(name -> damage.getOrDefault(name, List.of()).stream().limit(DAMAGED_RANGES_MAX));
+        return Stream.concat(notices(topic, statuses, entry -> true).stream(), damaged)
                 .toList();
     }
 

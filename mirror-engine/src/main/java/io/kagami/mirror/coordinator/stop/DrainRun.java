@@ -91,21 +91,13 @@ final class DrainRun implements Steps<DrainState> {
     /** The last one, or null. */
     private Switchovers.Attempt attempt;
 
-    DrainRun(
-            MirrorContext mirror,
-            SourceCluster source,
-            PartitionLeaders leaders,
-            Discovery discovery,
-            Syncs syncs,
-            Switchovers switchovers,
-            PendingStop stop,
-            StatusSnapshot statuses) {
-        this.mirror = mirror;
-        this.source = source;
-        this.leaders = leaders;
-        this.discovery = discovery;
-        this.syncs = syncs;
-        this.switchovers = switchovers;
+    DrainRun(StopRun.Shared shared, PendingStop stop, StatusSnapshot statuses) {
+        this.mirror = shared.mirror();
+        this.source = shared.source();
+        this.leaders = shared.leaders();
+        this.discovery = shared.discovery();
+        this.syncs = shared.syncs();
+        this.switchovers = shared.switchovers();
         this.stop = stop;
         this.observed = new DrainRounds(mirror, statuses, Map.of());
         DrainState first = DrainState.begin(
@@ -310,6 +302,7 @@ final class DrainRun implements Steps<DrainState> {
 
     private Result finish(DrainState state) {
         stop.operation().advance(State.STOPPING, 0, state.topics().size());
+        stop.operation().waitingFor(() -> null);
         Map<String, List<Notice>> refused = new TreeMap<>();
         names().forEach(topic ->
                 refused.put(topic, state.obstacles(topic).orElse(List.of(StatusCode.DRAIN_UNCONFIRMED.of()))));

@@ -8,10 +8,7 @@ import io.kagami.mirror.coordinator.stop.GapReview.Planned;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.lag.LagSample;
 import io.kagami.mirror.core.stop.OffsetGap;
-import io.kagami.mirror.core.stop.Receipt;
-import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.CoordinatorCalls;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -22,6 +19,7 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,9 +49,17 @@ public final class OffsetGaps {
         this.admissions = new Flow.Gate(new Flow(mirror.executor()), 1);
     }
 
-    /** @param size or {@link OffsetGap#AUTO} */
-    GapReview review(List<LocalTopic> topics, StatusSnapshot statuses, long size) {
+    private GapReview review(List<LocalTopic> topics, StatusSnapshot statuses, long size) {
         lags.observe(statuses);
+        // A new partition has no rate yet, and must not keep the others from failing over.
+        List<LagSample> measured = mirror.cluster().topicsOf(mirror.name()).stream()
+                .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                .map(lags::sample)
+                .filter(sample -> sample.peakRate() >= 0)
+                .toList();
+        double highestRate =
+                measured.stream().mapToDouble(LagSample::peakRate).max().orElse(-1);
+        long sourceSilentMs = measured.stream().mapToLong(lags::silentMs).min().orElse(0);
         Map<PartitionName, PartitionStatus> parts = statuses.byPartition();
         Map<String, List<Planned>> plans = new TreeMap<>();
         List<String> withoutEnd = new ArrayList<>();
@@ -74,12 +80,16 @@ public final class OffsetGaps {
                                 .orElse(Math.max(0, sample.completeEnd())));
                 long knownEnd = Math.max(sourceEnd, mirroredEnd);
                 OffsetGap gap = size == OffsetGap.AUTO
-                        ? OffsetGap.estimate(knownEnd, sample.peakRate(), lags.silentMs(sample))
+                        ? OffsetGap.estimate(
+                                knownEnd,
+                                sample.peakRate() < 0 ? highestRate : sample.peakRate(),
+                                sample.measuredAtMs() < 0 ? sourceSilentMs : lags.silentMs(sample))
                         : new OffsetGap(knownEnd, size, false);
                 String name = id.topic() + "-" + id.partition();
                 if (gap.estimated() && sample.peakRate() < 0) {
                     withoutRate.add(name);
-                } else if (gap.isTooLarge()) {
+                }
+                if (gap.isTooLarge()) {
                     tooLarge.add(name);
                 } else if (sourceEnd < 0) {
                     withoutEnd.add(name);
@@ -87,35 +97,45 @@ public final class OffsetGaps {
                 plans.computeIfAbsent(id.topic(), absent -> new ArrayList<>()).add(new Planned(gap, mirroredEnd));
             }
         }
-        if (!withoutRate.isEmpty() || !tooLarge.isEmpty()) {
-            Notice refusal = withoutRate.isEmpty()
+        boolean sized = withoutRate.isEmpty() || !measured.isEmpty();
+        if (!sized || !tooLarge.isEmpty()) {
+            Notice refusal = sized
                     ? StatusCode.OFFSET_GAP_TOO_LARGE.of(OffsetGap.SIZE_MAX, Texts.some(tooLarge))
                     : StatusCode.OFFSET_GAP_RATE_UNKNOWN.of(Texts.some(withoutRate));
             return new GapReview(refusal, Map.of(), List.of());
         }
         List<Notice> warnings = new ArrayList<>(TopicResults.naming(StatusCode.OFFSET_GAP_END_UNKNOWN, withoutEnd));
+        warnings.addAll(TopicResults.naming(StatusCode.OFFSET_GAP_RATE_ASSUMED, withoutRate));
         if (size == OffsetGap.AUTO && !topics.isEmpty()) {
             warnings.add(StatusCode.OFFSET_GAP_ESTIMATED.of());
         }
         return new GapReview(null, plans, warnings);
     }
 
-    /** Stores the gaps of those topics that are still mirrored, unless the review refuses them. The stage of {@code then} must record the stop. */
-    CompletableFuture<Void> admit(List<String> names, long size, Function<GapReview, CompletionStage<Void>> then) {
-        return admissions.run(() -> Stages.<StatusSnapshot>of(read -> leaders.statuses(names, read::complete))
-                .thenCompose(statuses -> {
-                    List<LocalTopic> topics = names.stream()
-                            .flatMap(name -> mirror.cluster().topic(name).stream())
-                            .filter(topic -> topic.role().isMirroredBy(mirror.name()))
-                            .toList();
-                    GapReview review = review(topics, statuses, size);
-                    return review.refusal() != null
-                            ? then.apply(review)
-                            : stored.write(topics, topic -> review.topics().get(topic.name()).stream()
-                                            .map(Planned::gap)
-                                            .toList())
-                                    .thenCompose(written -> then.apply(review));
-                }));
+    /**
+     * Sizes the gaps of those topics that are still mirrored. No other review begins until the stage of {@code then} has completed.
+     *
+     * @param size or {@link OffsetGap#AUTO}
+     */
+    <T> CompletableFuture<T> review(List<String> names, long size, Function<GapReview, CompletionStage<T>> then) {
+        return leaders.statuses(names)
+                .thenCompose(statuses -> admissions.run(() -> then.apply(review(mirrored(names), statuses, size))));
+    }
+
+    /** Must be called within the review's stage, and before the stop is recorded. */
+    CompletableFuture<Void> store(GapReview review) {
+        return review.topics().isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : stored.write(mirrored(review.topics().keySet()), topic -> review.topics().get(topic.name()).stream()
+                        .map(Planned::gap)
+                        .toList());
+    }
+
+    private List<LocalTopic> mirrored(Collection<String> names) {
+        return names.stream()
+                .flatMap(name -> mirror.cluster().topic(name).stream())
+                .filter(topic -> topic.role().isMirroredBy(mirror.name()))
+                .toList();
     }
 
     /** See {@link CoordinatorCalls#gapsOf}. */
@@ -127,32 +147,5 @@ public final class OffsetGaps {
                         .isPresent())
                 .toList();
         return skipping.isEmpty() ? CompletableFuture.completedFuture(Map.of()) : stored.read(skipping);
-    }
-
-    /** Adds the gap to a partition's receipt. A log that ends below it has not got it. */
-    static PartitionReceipt addTo(PartitionReceipt row, OffsetGap gap) {
-        if (gap == null || row.lastMirroredOffset() < 0) {
-            return row;
-        }
-        long endOffset = gap.endOffset(row.lastMirroredOffset());
-        return row.endOffset() >= 0 && row.endOffset() < endOffset
-                ? row
-                : row.withOffsetGap(new Receipt.Gap(
-                        row.lastMirroredOffset(), Math.max(endOffset, row.endOffset()), gap.estimated()));
-    }
-
-    /** What the receipt of a failover with a gap must name. */
-    static List<Notice> differences(LocalTopic topic, List<PartitionReceipt> rows) {
-        if (!topic.role().lastStop().hasOffsetGap()) {
-            return List.of();
-        } else if (rows.stream().anyMatch(row -> row.offsetGap() == null)) {
-            return List.of(StatusCode.OFFSET_GAP_MISSED.of());
-        }
-        return TopicResults.naming(
-                StatusCode.OFFSET_GAP_EXCEEDED,
-                rows.stream()
-                        .filter(row -> row.sourceEndOffset() > row.offsetGap().endOffset())
-                        .map(row -> String.valueOf(row.partition()))
-                        .toList());
     }
 }

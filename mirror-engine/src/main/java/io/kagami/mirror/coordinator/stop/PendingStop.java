@@ -5,23 +5,18 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
-import io.kagami.mirror.core.Lifecycle;
-import io.kagami.mirror.core.PartitionState;
-import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
-import io.kagami.mirror.core.SourceLoss;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.StoredOperation;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.TopicRole.Refill;
 import io.kagami.mirror.core.role.Verdict;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.SourceCluster;
-import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
-import io.kagami.mirror.sync.moves.GroupsAtStop;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.status.Notice;
@@ -36,14 +31,17 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
 /** One stop command until its response: which topics it still covers, and its results so far. Used on the mirror's loop only. */
-public final class PendingStop {
+final class PendingStop {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final StopRequest request;
+    private final FailoverOptions options;
     private final Operation operation;
     /** Topics that have a result. */
     private final Set<String> settled = new HashSet<>();
@@ -58,6 +56,7 @@ public final class PendingStop {
         this.mirror = mirror;
         this.source = source;
         this.operation = operation;
+        this.options = FailoverOptions.of(operation.request());
         this.request = new StopRequest(
                 topics.topics(),
                 topics.exclude(),
@@ -101,31 +100,12 @@ public final class PendingStop {
         return request;
     }
 
-    boolean isConsistent() {
-        return request.permits().contains(Permit.CONSISTENT);
+    FailoverOptions options() {
+        return options;
     }
 
-    boolean keepsLatestOffsets() {
-        return request.permits().contains(Permit.LATEST_OFFSETS);
-    }
-
-    boolean hasOffsetGap() {
-        return request.permits().contains(Permit.OFFSET_GAP);
-    }
-
-    /** A consistent failover takes all its topics or none, and so does one with an offset gap. */
-    void refuse(List<String> topics, Notice cause) {
-        topics.forEach(topic -> add(TopicResults.invalidState(topic, cause)));
-    }
-
-    GroupsAtStop.Kind kind() {
-        return drains()
-                ? GroupsAtStop.Kind.DRAIN
-                : isConsistent() ? GroupsAtStop.Kind.CONSISTENT : GroupsAtStop.Kind.ORDINARY;
-    }
-
-    boolean drains() {
-        return request.permits().contains(Permit.DRAIN);
+    void refuse(String topic, Notice cause) {
+        add(TopicResults.invalidState(topic, cause));
     }
 
     /** Evaluated on each call, because discovery may add topics during a drain. */
@@ -140,16 +120,13 @@ public final class PendingStop {
             if (settled.contains(topic.name()) || alreadyStopped.contains(topic.name())) {
                 continue;
             }
-            Verdict verdict = mirror.decide(topic, drains() ? Command.DRAIN : Command.FAILOVER);
+            Verdict verdict = mirror.decide(topic, options.drains() ? Command.DRAIN : Command.FAILOVER);
             if (verdict.isUnchanged()) {
                 onStopped(topic);
                 continue;
             }
-            Notice refusal = verdict.isRefused()
-                    ? verdict.cause()
-                    : drains()
-                            ? drainRefusal(topic, statuses)
-                            : request.permits().contains(Permit.FORCE) ? null : forceReason(mirror, topic, statuses);
+            Notice refusal =
+                    verdict.isRefused() ? verdict.cause() : options.drains() ? drainRefusal(topic, statuses) : null;
             if (refusal == null) {
                 admittedIndexes.put(topic.name(), topic.desiredIndex());
                 operation.expiry(topic.name()).ifPresentOrElse(this::add, () -> topics.add(topic));
@@ -166,7 +143,7 @@ public final class PendingStop {
      * @param proposed the topics whose recopy is not in the metadata yet
      */
     List<String> withoutRecopies(List<String> admitted, Set<String> proposed) {
-        if (!drains() && request.permits().contains(Permit.FORCE)) {
+        if (options.isForced()) {
             return admitted;
         }
         List<String> recopied = admitted.stream()
@@ -179,9 +156,8 @@ public final class PendingStop {
         if (recopied.isEmpty()) {
             return admitted;
         }
-        refuse(
-                isConsistent() || hasOffsetGap() ? admitted : recopied,
-                StatusCode.RECOPY_BEGAN.of(Texts.some(recopied)));
+        Notice cause = StatusCode.RECOPY_BEGAN.of(Texts.some(recopied));
+        (options.isConsistent() ? admitted : recopied).forEach(topic -> refuse(topic, cause));
         return admitted.stream().filter(name -> !settled.contains(name)).toList();
     }
 
@@ -191,15 +167,15 @@ public final class PendingStop {
     }
 
     private void onStopped(LocalTopic topic) {
-        if (isConsistent() && !topic.role().lastStop().isConsistent() && operation.precedes(topic)) {
+        if (options.isConsistent() && !topic.role().lastStop().isConsistent() && operation.precedes(topic)) {
             add(TopicResults.invalidState(topic.name(), StatusCode.CUT_TOPICS_STOPPED.of(topic.name())));
             return;
         }
-        if (hasOffsetGap() && !topic.role().lastStop().hasOffsetGap()) {
+        if (options.hasOffsetGap() && !topic.role().lastStop().hasOffsetGap()) {
             add(TopicResults.invalidState(topic.name(), StatusCode.OFFSET_GAP_MISSED.of()));
             return;
         }
-        boolean undrained = drains() && !topic.role().wasDrained();
+        boolean undrained = options.drains() && !topic.role().wasDrained();
         if (undrained && operation.precedes(topic)) {
             add(TopicResults.invalidState(topic.name(), StatusCode.STOPPED_FIRST.of()));
             return;
@@ -211,43 +187,13 @@ public final class PendingStop {
         alreadyStopped.add(topic.name());
     }
 
-    /** Why the stop needs {@code --force}, or null. */
-    public static Notice forceReason(MirrorContext mirror, LocalTopic topic, StatusSnapshot statuses) {
-        List<String> unknown = statuses.of(topic.name()).stream()
-                .filter(PartitionStatus::isUnknown)
-                .map(part -> part.id().partition() + " (" + part.note() + ")")
+    /** Names the selected topics that discovery has started since the admission. */
+    void warnOfLateTopics() {
+        List<String> late = selection().topics().stream()
+                .filter(topic -> topic.role().isMirrored() && !settled.contains(topic.name()))
+                .map(LocalTopic::name)
                 .toList();
-        if (!unknown.isEmpty()) {
-            return StatusCode.STOP_OF_UNKNOWN.of(Texts.some(unknown));
-        }
-        Verdict verdict = mirror.decide(topic, Command.FAILOVER).withForce(false);
-        // The mark of a recopy is removed a moment after it has caught up, and never while the source is down.
-        if (verdict.isRefused()
-                && (topic.role().isRestoring()
-                        || statuses.of(topic.name()).stream().anyMatch(part -> isRefilling(mirror, topic, part)))) {
-            return verdict.cause();
-        }
-        List<String> which = statuses.of(topic.name()).stream()
-                .filter(part -> part.state() == null || needsAlignment(part.state()))
-                .map(part -> part.id().partition() + " ("
-                        + part.stateName()
-                        + (part.state() == null || part.state().error() == null
-                                ? ""
-                                : ": " + part.state().errorMessage())
-                        + ")")
-                .toList();
-        return which.isEmpty() ? null : StatusCode.STOP_OF_UNALIGNED.of(Texts.some(which));
-    }
-
-    /** The copy of a deleted or recreated topic has nothing left to align with. */
-    private static boolean needsAlignment(PartitionState state) {
-        return state.unsettled() && (SourceLoss.of(state).isEmpty() || Lifecycle.mayHaveForeignRecords(state));
-    }
-
-    private static boolean isRefilling(MirrorContext mirror, LocalTopic topic, PartitionStatus part) {
-        return part.awaitsRecover(topic)
-                || (part.fetch().caughtUpAtMs() < 0 && !Lifecycle.isRecopied(part.state()))
-                || part.fetch().mirroredEnd() < mirror.handedOverOffset(part.id());
+        TopicResults.naming(StatusCode.STOP_MISSED_TOPICS, late).forEach(operation::warn);
     }
 
     /** Why a drain could never finish, or null. */
@@ -292,7 +238,7 @@ public final class PendingStop {
 
     /** Ends the operation, with a warning for the topics that the source only mirrors. A stop without a drain does not wait for the source. */
     void finish(Collection<String> topics) {
-        if (drains() || (operation.request().isDryRun() && source.isReachable())) {
+        if (options.drains() || (operation.request().isDryRun() && source.isReachable())) {
             Upstream.read(mirror, source, upstream -> {
                 upstream.judge(Set.copyOf(topics), 0).findings().forEach(finding -> operation.warn(finding.notice()));
                 operation.finish();
@@ -300,6 +246,14 @@ public final class PendingStop {
         } else {
             operation.finish();
         }
+    }
+
+    /** An unreadable ledger is only a warning. */
+    <T> CompletableFuture<T> readLedger(CompletionStage<T> read, T fallback) {
+        return new Flow(mirror.executor()).on(read).exceptionally(failure -> {
+            operation.warn(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
+            return fallback;
+        });
     }
 
     void warn(String warning) {

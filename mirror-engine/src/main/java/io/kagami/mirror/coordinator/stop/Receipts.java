@@ -6,21 +6,23 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.cut.ConsistentCuts;
 import io.kagami.mirror.coordinator.lag.LagMemory;
 import io.kagami.mirror.coordinator.start.LeftOutRanges;
+import io.kagami.mirror.coordinator.stop.core.ReceiptDraft;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.LastPosition;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.RetryPolicy;
 import io.kagami.mirror.core.align.CopyBack;
+import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.start.StartOffsets;
 import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.GroupReceipt;
-import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
 import io.kagami.mirror.core.stop.ReceiptGroups;
 import io.kagami.mirror.core.stop.StopFigures;
 import io.kagami.mirror.loop.Batcher;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.mirror.ports.LossLedger.Stop;
 import io.kagami.mirror.ports.LossLedger.Wait;
 import io.kagami.mirror.ports.MirrorPartition;
@@ -31,26 +33,20 @@ import io.kagami.mirror.status.StopReport;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.covered.GroupComparison.Row;
 import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
-import java.util.LongSummaryStatistics;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -77,7 +73,8 @@ public final class Receipts {
     private final Syncs syncs;
     private final LagMemory lags;
     private final ConsistentCuts cuts;
-    private final OffsetGaps gaps;
+    private final Assessor assessor;
+
     private final Consumer<String> written;
     private final Map<String, Receipt> latest = new HashMap<>();
     private final Set<Stop> inWork = new HashSet<>();
@@ -114,10 +111,10 @@ public final class Receipts {
             PartitionLeaders leaders,
             Syncs syncs,
             LagMemory lags,
-            ConsistentCuts cuts,
+            Assessor assessor,
             Consumer<String> written) {
-        this.cuts = cuts;
-        this.gaps = new OffsetGaps(mirror, leaders, lags);
+        this.assessor = assessor;
+        this.cuts = assessor.cuts();
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
@@ -128,14 +125,6 @@ public final class Receipts {
         this.changes = mirror.cluster().topicDeltas(mirror.name());
         this.released = Batcher.lingering(
                 mirror.executor(), topics -> PartitionLeaders.batches(topics).forEach(this::request));
-    }
-
-    public ConsistentCuts cuts() {
-        return cuts;
-    }
-
-    public OffsetGaps gaps() {
-        return gaps;
     }
 
     /** The receipt of the topic's last stop without its group offsets, or null. */
@@ -228,9 +217,10 @@ public final class Receipts {
 
     /** A receipt is final, so it waits until the ledger can be read. */
     private void request(List<LocalTopic> topics) {
-        CompletableFuture<Map<MirrorPartition, OffsetGap>> skipped = gaps.of(topics.stream()
-                .flatMap(topic -> mirror.partitionsOf(topic).stream())
-                .toList());
+        CompletableFuture<Map<MirrorPartition, OffsetGap>> skipped = assessor.gaps()
+                .of(topics.stream()
+                        .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                        .toList());
         mirror.whenDone(
                 Defects.readWithDamage(mirror, topics, Wait.PATIENTLY)
                         .thenCombine(
@@ -238,13 +228,16 @@ public final class Receipts {
                                 (defects, prepared) -> defects)
                         .thenCombine(skipped, Findings::new),
                 findings -> request(topics, findings),
-                failure -> {
-                    LOG.atInfo()
-                            .addKeyValue("mirror", mirror.name())
-                            .addKeyValue("reason", Texts.reason(failure))
-                            .log("Cannot read the ledger for the stop receipts; retrying");
-                    mirror.executor().after(POLL_MS, () -> retain(topics, topic -> false));
-                });
+                failure -> postpone(topics, failure));
+    }
+
+    /** The next poll tries these topics again. */
+    private void postpone(List<LocalTopic> topics, Throwable failure) {
+        LOG.atInfo()
+                .addKeyValue("mirror", mirror.name())
+                .addKeyValue("reason", Texts.reason(failure))
+                .log("Cannot read the ledger for the stop receipts; retrying");
+        retain(topics, topic -> false);
     }
 
     private void request(List<LocalTopic> topics, Findings findings) {
@@ -258,17 +251,43 @@ public final class Receipts {
             leaders.stopReports(writable, all -> {
                 Map<Uuid, List<StopReport>> reports = all.stream()
                         .collect(Collectors.groupingBy(report -> report.id().topicId()));
-                collect(
-                        retain(
-                                writable,
-                                topic -> reports.getOrDefault(topic.topicId(), List.of())
-                                                .size()
-                                        == topic.partitions()),
-                        reports,
-                        statuses,
-                        findings);
+                List<LocalTopic> ready = retain(
+                        writable,
+                        topic ->
+                                reports.getOrDefault(topic.topicId(), List.of()).size() == topic.partitions());
+                mirror.whenDone(
+                        truncations(ready, reports),
+                        truncated -> collect(ready, reports, statuses, findings, truncated),
+                        failure -> postpone(ready, failure));
             });
         });
+    }
+
+    /** Only the ledger still knows what a consistent failover has truncated, if the leader has changed since. */
+    private CompletionStage<Map<PartitionName, Receipt.Truncated>> truncations(
+            List<LocalTopic> topics, Map<Uuid, List<StopReport>> reports) {
+        List<LedgerEntry> keys = new ArrayList<>();
+        for (LocalTopic topic : topics) {
+            for (StopReport report : reports.get(topic.topicId())) {
+                if (topic.role().lastStop().isConsistent() && report.position() != null) {
+                    keys.add(report.id()
+                            .ledgerEntry(
+                                    -1,
+                                    LedgerEntry.Kind.BEYOND_CUT,
+                                    report.position().endOffset(),
+                                    -1,
+                                    topic.desiredIndex(),
+                                    -1,
+                                    "",
+                                    null));
+                }
+            }
+        }
+        return mirror.ledger().entries(keys).thenApply(entries -> entries.stream()
+                .collect(Collectors.toMap(
+                        entry -> new PartitionName(entry.topic(), entry.partition()),
+                        entry -> new Receipt.Truncated(
+                                entry.lastOffset() - entry.firstOffset() + 1, entry.salvaged() != null))));
     }
 
     /** Returns the topics that are ready, and leaves the others to a later attempt. */
@@ -284,7 +303,11 @@ public final class Receipts {
     }
 
     private void collect(
-            List<LocalTopic> topics, Map<Uuid, List<StopReport>> reports, StatusSnapshot statuses, Findings findings) {
+            List<LocalTopic> topics,
+            Map<Uuid, List<StopReport>> reports,
+            StatusSnapshot statuses,
+            Findings findings,
+            Map<PartitionName, Receipt.Truncated> truncated) {
         Map<MirrorPartition, StopFigures> figures = new HashMap<>();
         List<StopReport> unconfirmed = new ArrayList<>();
         for (LocalTopic topic : topics) {
@@ -302,19 +325,24 @@ public final class Receipts {
             figures.putAll(found);
             unconfirmed.forEach(report -> figures.put(report.id(), lags.recall(report, figures.get(report.id()))));
             topics.forEach(topic -> syncs.groupOffsets(topic, offsets -> {
-                ReceiptGroups groups = groups(offsets);
                 StartOffsets starts = LeftOutRanges.of(mirror, topic, statuses.of(topic.name()));
-                queued.add(new Draft(
-                        receipt(
-                                topic,
-                                reports.get(topic.topicId()),
-                                figures,
-                                starts,
-                                groups,
-                                syncs.covered().risks(topic, offsets),
-                                findings.defects().differences(topic.name(), statuses),
-                                findings.gaps()),
-                        groups.bytes() + topic.partitions() * PARTITION_BYTES));
+                List<ReceiptDraft.Partition> partitions = new ArrayList<>();
+                for (StopReport report : reports.get(topic.topicId())) {
+                    MirrorPartition id = report.id();
+                    CopyBack restored = mirror.pushes()
+                            .retained()
+                            .copyBack(id)
+                            .filter(copy -> copy.stopId() == topic.desiredIndex())
+                            .orElse(null);
+                    partitions.add(new ReceiptDraft.Partition(
+                            report,
+                            figures.get(id),
+                            starts.leftOut(id.partition()),
+                            restored,
+                            findings.gaps().get(id),
+                            truncated.get(id.at())));
+                }
+                queued.add(draft(topic, partitions, offsets, statuses, findings.defects()));
                 if (queued.size() == 1) {
                     mirror.executor().post(this::writeQueued);
                 }
@@ -391,179 +419,30 @@ public final class Receipts {
                 });
     }
 
-    private Receipt receipt(
+    private Draft draft(
             LocalTopic topic,
-            List<StopReport> all,
-            Map<MirrorPartition, StopFigures> figures,
-            StartOffsets starts,
-            ReceiptGroups groups,
-            List<Notice> risks,
-            List<String> defects,
-            Map<MirrorPartition, OffsetGap> skipped) {
-        long stoppedAtMs = stoppedAtMs(all);
-        Optional<Receipt.Cut> cut = cuts.reached(topic, stoppedAtMs);
-        List<PartitionReceipt> partitions = new ArrayList<>();
-        for (StopReport each : all) {
-            LastPosition position = each.position();
-            String trouble = each.remark();
-            if (position != null && position.stopId() != topic.desiredIndex()) {
-                trouble = "nothing was mirrored since the previous stop";
-            }
-            if (each.before().failure() != null) {
-                String failed = "failed before the stop: " + each.before().failure();
-                trouble = trouble == null ? failed : trouble + "; " + failed;
-            }
-            StopMarks marks = each.marks() == null ? new StopMarks(-1, List.of(), -1) : each.marks();
-            int number = each.id().partition();
-            Optional<CopyBack> restored = mirror.pushes()
-                    .retained()
-                    .copyBack(each.id())
-                    .filter(copy -> copy.stopId() == topic.desiredIndex());
-            if (restored.isPresent()
-                    && restored.get().restoredOffset() >= restored.get().endOffset()) {
-                String note = StatusCode.HANDOVER_RESTORED
-                        .of(restored.get().endOffset() - 1)
-                        .text();
-                trouble = trouble == null ? note : note + "; " + trouble;
-            }
-            long handedOver = restored.filter(copy -> copy.restoredOffset() < copy.endOffset())
-                    .map(CopyBack::endOffset)
-                    .orElse(-1L);
-            PartitionReceipt row = figures.get(each.id())
-                    .cutAt(cut.map(reached -> stoppedAtMs - reached.ageMs()).orElse(Long.MAX_VALUE))
-                    .atLeast(handedOver)
-                    .receipt(
-                            number,
-                            position,
-                            marks.lastTimestampMs(),
-                            marks.endOffset(),
-                            marks.aborted(),
-                            source.pinned() != null,
-                            trouble,
-                            starts.leftOut(number));
-            partitions.add(OffsetGaps.addTo(row, skipped.get(each.id())));
-        }
-        partitions.sort(Comparator.comparingInt(PartitionReceipt::partition));
-        List<String> faults = new ArrayList<>(defects);
-        OffsetGaps.differences(topic, partitions).forEach(notice -> faults.add(notice.text()));
-        return new Receipt(
-                mirror.name(),
-                topic.name(),
-                topic.topicId(),
-                topic.desiredIndex(),
-                source.pinned(),
-                stoppedAtMs,
-                topic.role().wasDrained(),
-                topic.role().lastStop().forced(),
-                partitions,
-                groups.rows(),
-                Stream.concat(
-                                differences(
-                                        topic,
-                                        starts,
-                                        faults,
-                                        notice -> cut.isEmpty() || !concernsSyncedOffsets(notice))
-                                        .stream(),
-                                risks.stream().map(Notice::text))
-                        .toList(),
-                groups.omitted(),
-                cut.isPresent() ? Long.valueOf(cut.get().ageMs()) : offsetsAgeMs(List.of(topic)),
-                false,
-                cut.orElse(null),
-                cut.isEmpty() && topic.role().lastStop().isConsistent(),
-                risks.stream().map(Notice::code).toList());
-    }
-
-    /** A consistent failover takes the offsets from its cut instead. */
-    static boolean concernsSyncedOffsets(Notice difference) {
-        return difference.is(StatusCode.OFFSETS_OUTDATED) || difference.is(StatusCode.OFFSETS_NOT_SYNCED);
-    }
-
-    /**
-     * When the first partition of the latest stop ended. Each partition's ages count from its own end, so counting back from a later time would
-     * leave out records that may be missing.
-     */
-    private long stoppedAtMs(List<StopReport> reports) {
-        return reports.stream()
-                .map(StopReport::position)
-                .filter(position -> position != null && position.stoppedAtMs() >= 0)
-                .min(Comparator.comparingLong(LastPosition::stopId)
-                        .reversed()
-                        .thenComparingLong(LastPosition::stoppedAtMs))
-                .map(LastPosition::stoppedAtMs)
+            List<ReceiptDraft.Partition> partitions,
+            List<Row> offsets,
+            StatusSnapshot statuses,
+            Defects defects) {
+        long stoppedAtMs = ReceiptDraft.stoppedAtMs(
+                        partitions.stream().map(ReceiptDraft.Partition::report).toList())
                 .orElseGet(mirror.executor()::nowMs);
-    }
-
-    /** The age of the oldest offsets that the topics' groups get in a failover; -1 if it is unknown, null if there is no topic or no group is selected. */
-    public Long offsetsAgeMs(List<LocalTopic> topics) {
-        return offsetsAgeMs(topics, syncs.covered()::ageMs);
-    }
-
-    /** @param coveredAgeMs empty if the topic's groups keep their latest offsets */
-    Long offsetsAgeMs(List<LocalTopic> topics, Function<LocalTopic, Optional<Long>> coveredAgeMs) {
-        if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
-            return null;
-        }
-        LongSummaryStatistics ages = topics.stream()
-                .mapToLong(topic -> coveredAgeMs.apply(topic).orElseGet(() -> syncAgeMs(topic.name())))
-                .summaryStatistics();
-        return ages.getMin() < 0 ? -1 : ages.getMax();
-    }
-
-    long syncAgeMs(String topic) {
-        return syncs.offsetsAgeMs(topic, lags::offsetsAgeMs);
-    }
-
-    /** Adds what earlier leaders and coordinators have measured, as a receipt would. */
-    StatusSnapshot withKnownLag(StatusSnapshot statuses) {
-        return lags.recall(statuses);
-    }
-
-    /**
-     * What a receipt written now would name.
-     *
-     * @param synced selects among the differences that the syncs report
-     */
-    List<String> differences(LocalTopic topic, StartOffsets starts, List<String> defects, Predicate<Notice> synced) {
-        List<String> differences = new ArrayList<>(defects);
-        if (!starts.isEmpty()) {
-            differences.add(starts.summary(mirror.compacted(topic.name())));
-        }
-        differences.addAll(notRestored(topic));
-        cuts.differences(topic).forEach(notice -> differences.add(notice.text()));
-        syncs.differences(topic.name()).stream()
-                .filter(synced)
-                .map(Notice::text)
-                .forEach(differences::add);
-        int partitions = source.partitions(topic.name());
-        if (partitions > topic.partitions()) {
-            differences.add(
-                    "the source has " + partitions + " partitions, of which " + topic.partitions() + " were mirrored");
-        }
-        return differences;
-    }
-
-    /** The handed-over records that the stop has not restored, or that a stop now could not. */
-    private List<String> notRestored(LocalTopic topic) {
-        Set<Integer> running = new HashSet<>(mirror.leadership().otherBrokers());
-        running.add(mirror.leadership().self());
-        List<String> partitions = mirror.partitionsOf(topic).stream()
-                .flatMap(id -> mirror
-                        .pushes()
-                        .retained()
-                        .copyBack(id)
-                        .filter(copy -> copy.isPending()
-                                ? Collections.disjoint(copy.holders(), running)
-                                : copy.stopId() == topic.desiredIndex() && copy.restoredOffset() < copy.endOffset())
-                        .map(copy -> id.partition() + " (up to offset " + (copy.endOffset() - 1) + ", on nodes "
-                                + copy.holders() + ")")
-                        .stream())
-                .toList();
-        return partitions.isEmpty()
-                ? List.of()
-                : List.of(StatusCode.HANDOVER_NOT_RESTORED
-                        .of(Texts.some(partitions))
-                        .text());
+        Receipt.Cut cut = cuts.reached(topic, stoppedAtMs).orElse(null);
+        boolean silent = !source.isReachable()
+                || partitions.stream().anyMatch(part -> part.figures().silent());
+        List<Notice> differences = new ArrayList<>(assessor.differences(topic, statuses, defects, cut != null, silent));
+        differences.addAll(syncs.covered().risks(topic, offsets));
+        ReceiptGroups groups = groups(offsets);
+        ReceiptDraft draft = new ReceiptDraft(
+                mirror.name(),
+                source.pinned(),
+                groups,
+                differences,
+                mirror.cluster().supports(Feature.RECEIPT_CODES));
+        return new Draft(
+                draft.ofStop(topic, stoppedAtMs, partitions, cut, assessor.offsetsAgeMs(List.of(topic))),
+                groups.bytes() + topic.partitions() * PARTITION_BYTES);
     }
 
     public void close() {

@@ -7,11 +7,12 @@ import io.kagami.mirror.coordinator.forward.ForwardReport;
 import io.kagami.mirror.coordinator.forward.ForwardReports;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
-import io.kagami.mirror.coordinator.start.LeftOutRanges;
 import io.kagami.mirror.coordinator.stop.core.DrainRound;
+import io.kagami.mirror.coordinator.stop.core.ReceiptDraft;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.stop.Drain;
 import io.kagami.mirror.core.stop.ReceiptText;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -25,7 +26,6 @@ import io.kagami.mirror.status.ForwardStatus.Writers;
 import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
-import io.kagami.mirror.sync.covered.CoveredOffsets;
 import io.kagami.mirror.sync.moves.GroupsAtStop;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -44,7 +44,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /** Reports what one stop command would do. Used on the mirror's loop only. */
@@ -61,73 +61,53 @@ final class StopDryRun {
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
-    private final Receipts receipts;
-    private final ForwardReports forwards;
+    private final Assessor assessor;
+    private final ForwardReports forwardReports;
     private final Syncs syncs;
+    private final Flow flow;
     private final PendingStop stop;
-    /** Completes also without the source, because the warnings then use its last listing. */
-    private final CompletableFuture<Void> listed = new CompletableFuture<>();
-
-    private boolean reporting;
-    private Defects defects = Defects.NONE;
-    /** Null unless the failover is a consistent one. */
-    private CutReview cut;
-
-    private CoveredOffsets.Preview offsets = CoveredOffsets.Preview.NONE;
-
     private final Map<MirrorPartition, Long> earlierEnds = new HashMap<>();
+    private Defects defects = Defects.NONE;
+    private SourceView view = SourceView.SILENT;
+    private Map<String, ForwardReport> forwards = Map.of();
 
     /** @param metadata empty if the source has not responded */
-    private record Facts(
-            Map<SourceKey, EndOffsets.End> ends,
-            Optional<ClusterMetadata> metadata,
-            Map<String, ForwardReport> forwards,
-            StatusSnapshot statuses) {}
+    private record SourceView(Map<SourceKey, EndOffsets.End> ends, Optional<ClusterMetadata> metadata) {
+        static final SourceView SILENT = new SourceView(Map.of(), Optional.empty());
+    }
 
-    StopDryRun(
-            MirrorContext mirror,
-            SourceCluster source,
-            PartitionLeaders leaders,
-            Receipts receipts,
-            ForwardReports forwards,
-            Syncs syncs,
-            PendingStop stop) {
-        this.forwards = forwards;
-        this.syncs = syncs;
-        this.mirror = mirror;
-        this.source = source;
-        this.leaders = leaders;
-        this.receipts = receipts;
+    StopDryRun(StopRun.Shared shared, PendingStop stop) {
+        this.mirror = shared.mirror();
+        this.source = shared.source();
+        this.leaders = shared.leaders();
+        this.assessor = shared.assessor();
+        this.forwardReports = shared.switchovers().reports();
+        this.syncs = shared.syncs();
+        this.flow = new Flow(mirror.executor());
         this.stop = stop;
     }
 
-    void start() {
-        mirror.whenDone(
-                Defects.readWithDamage(mirror, stop.selection().topics(), Wait.BRIEFLY),
-                found -> {
-                    defects = found;
-                    watchSource();
-                },
-                failure -> {
-                    stop.operation().warn(StatusCode.LEDGER_UNREADABLE.of(Texts.reason(failure)));
-                    watchSource();
-                });
+    /** Reads what only the report needs. */
+    CompletableFuture<Void> prepare() {
+        return Stages.<Void>of(compared -> syncs.compareGroups(() -> compared.complete(null)))
+                .thenCompose(done -> stop.readLedger(
+                        Defects.readWithDamage(mirror, stop.selection().topics(), Wait.BRIEFLY), Defects.NONE))
+                .thenAccept(found -> defects = found)
+                .thenCompose(done -> watchSource())
+                .thenCompose(done -> readSource())
+                .thenCompose(done -> forwardReports.of(stop.selection().topics()))
+                .thenAccept(reports -> forwards = reports);
     }
 
     /** Only a write during the dry run shows that a producer has not stopped. */
-    private void watchSource() {
-        if (!stop.drains() || !source.isReachable()) {
-            readSource();
-            return;
+    private CompletableFuture<Void> watchSource() {
+        if (!stop.options().drains() || !source.isReachable()) {
+            return CompletableFuture.completedFuture(null);
         }
         List<LocalTopic> topics = stop.selection().topics();
-        readEarlierEnds(topics).thenAcceptBoth(hasDirectWrites(topics), (read, written) -> {
-            if (read || written) {
-                mirror.executor().after(Drain.STILL_MS, this::readSource);
-            } else {
-                readSource();
-            }
-        });
+        return readEarlierEnds(topics)
+                .thenCombine(hasDirectWrites(topics), Boolean::logicalOr)
+                .thenCompose(watches -> flow.delay(watches ? Drain.STILL_MS : 0));
     }
 
     /** Reads the end offsets of the topics that are not forwarded, and completes with whether there are any. */
@@ -139,9 +119,8 @@ final class StopDryRun {
             return CompletableFuture.completedFuture(false);
         }
         CompletableFuture<Map<SourceKey, EndOffsets.End>> first = new CompletableFuture<>();
-        mirror.executor().after(SOURCE_TIMEOUT_MS, () -> first.complete(Map.of()));
         EndOffsets.read(source, SourceKey.of(topics), first::complete);
-        return first.thenApply(ends -> {
+        return flow.within(SOURCE_TIMEOUT_MS, first, Map.of()).thenApply(ends -> {
             topics.forEach(topic -> mirror.partitionsOf(topic)
                     .forEach(id -> Optional.ofNullable(ends.get(SourceKey.of(topic, id.partition())))
                             .filter(end -> end.error() == null)
@@ -162,134 +141,100 @@ final class StopDryRun {
                         .anyMatch(status -> status.writers().directAgoMs() < Drain.STILL_MS));
     }
 
-    private void readSource() {
+    private CompletableFuture<Void> readSource() {
         TopicSelection selection = stop.selection();
-        mirror.executor()
-                .after(
-                        source.isReachable() || stop.drains() ? SOURCE_TIMEOUT_MS : OUTAGE_TIMEOUT_MS,
-                        this::onUnreachable);
+        long timeoutMs = source.isReachable() || stop.options().drains() ? SOURCE_TIMEOUT_MS : OUTAGE_TIMEOUT_MS;
+        // Without the source, the warnings about changelogs use its last listing.
+        CompletableFuture<Void> listed = new CompletableFuture<>();
+        CompletableFuture<SourceView> read = new CompletableFuture<>();
         syncs.groupsAtStop().refresh(selection.names(), () -> listed.complete(null));
         source.metadata(
                 stop.request().hasPatterns() ? null : selection.names(),
                 metadata -> EndOffsets.read(
-                        source, SourceKey.of(selection.topics()), ends -> report(ends, Optional.of(metadata))),
-                failure -> onUnreachable());
+                        source,
+                        SourceKey.of(selection.topics()),
+                        ends -> read.complete(new SourceView(ends, Optional.of(metadata)))),
+                failure -> {
+                    listed.complete(null);
+                    read.complete(SourceView.SILENT);
+                });
+        return flow.within(timeoutMs, read, SourceView.SILENT)
+                .thenAcceptBoth(flow.within(timeoutMs, listed, null), (found, done) -> view = found);
     }
 
-    private void onUnreachable() {
-        listed.complete(null);
-        if (!reporting) {
+    /** Ends the operation. */
+    CompletableFuture<Void> report(StatusSnapshot statuses) {
+        if (view.metadata().isEmpty()) {
             Notice state = source.state();
             stop.operation()
                     .warn(StatusCode.STOP_WITHOUT_SOURCE
                             .of()
                             .with("since", state.values().get("since"))
                             .with("source", state.is(StatusCode.CONNECTED) ? null : state.text()));
-            report(Map.of(), Optional.empty());
         }
-    }
-
-    private void report(Map<SourceKey, EndOffsets.End> ends, Optional<ClusterMetadata> metadata) {
-        if (reporting) {
-            return;
-        }
-        reporting = true;
         mirror.cluster().quorumProblem().map(StatusCode.QUORUM_UNAVAILABLE::of).ifPresent(stop.operation()::warn);
-        forwards.of(stop.selection().topics())
-                .thenAccept(reports -> leaders.statuses(
-                        stop.selection().names(), statuses -> review(new Facts(ends, metadata, reports, statuses))));
-    }
-
-    private void review(Facts facts) {
-        List<LocalTopic> topics = stop.admit(facts.statuses());
-        List<String> names = topics.stream().map(LocalTopic::name).toList();
-        StatusSnapshot known = receipts.withKnownLag(facts.statuses());
+        List<LocalTopic> topics = stop.admit(statuses);
+        StatusSnapshot known = assessor.withKnownLag(statuses);
         stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
-        reportUnmirrored(facts.metadata().map(SourceCluster::userTopics).orElse(Set.of()));
-        ForwardReport.unconfirmed(facts.forwards(), names).forEach(stop.operation()::warn);
-        mirror.whenDone(
-                listed.thenCompose(done -> reviewCut(topics))
-                        .thenCompose(done -> previewOffsets(topics))
-                        .thenCompose(done -> syncs.groupsAtStop().find(names, stop.kind())),
-                findings -> finish(topics, facts, known, findings),
-                stop.operation()::fail);
+        reportUnmirrored(view.metadata().map(SourceCluster::userTopics).orElse(Set.of()));
+        return assessor.forecast(topics, statuses, stop.options()).thenCompose(forecast -> syncs.groupsAtStop()
+                .find(forecast.assessment().names(), stop.options().kind())
+                .thenAccept(findings -> finish(forecast, known, findings)));
     }
 
-    private void finish(List<LocalTopic> topics, Facts facts, StatusSnapshot known, GroupsAtStop.Findings findings) {
-        Notice cutRefusal = cut == null ? null : cut.refusal();
-        GapReview gaps = stop.hasOffsetGap() && cutRefusal == null
-                ? receipts.gaps()
-                        .review(
-                                topics,
-                                facts.statuses(),
-                                stop.operation().request().offsetGap())
-                : GapReview.NONE;
-        Notice refusal = cutRefusal != null ? cutRefusal : gaps.refusal();
-        if (refusal != null) {
-            stop.refuse(topics.stream().map(LocalTopic::name).toList(), refusal);
-            stop.finish(List.of());
-            return;
-        }
-        gaps.warnings().forEach(stop.operation()::warn);
-        DrainRounds rounds = new DrainRounds(mirror, known, facts.forwards());
-        for (LocalTopic topic : topics) {
-            ForwardReport forwarded = facts.forwards().get(topic.name());
-            List<Notice> first = stop.drains()
-                    ? delays(round(rounds, topic, facts.metadata(), facts.ends()), forwarded, findings)
-                    : cut == null ? List.of() : List.of(cutForecast(topic));
-            Notice forecast =
-                    forecast(topic, known, facts.ends(), facts.metadata().isPresent());
-            stop.add(result(topic.name(), first, forecast, gaps.forecast(topic.name()), forwarded));
+    private void finish(Assessor.Forecast forecast, StatusSnapshot statuses, GroupsAtStop.Findings findings) {
+        Assessment assessment = forecast.assessment();
+        assessment.refusals().forEach(stop::refuse);
+        ForwardReport.unconfirmed(forwards, assessment.names()).forEach(stop.operation()::warn);
+        cutWarning(assessment).ifPresent(stop.operation()::warn);
+        DrainRounds rounds = new DrainRounds(mirror, statuses, forwards);
+        for (LocalTopic topic : assessment.admitted()) {
+            ForwardReport forwarded = forwards.get(topic.name());
+            List<Notice> first = new ArrayList<>();
+            Optional.ofNullable(forecast.stalls().get(topic.name())).ifPresent(first::add);
+            if (stop.options().drains()) {
+                first.addAll(delays(round(rounds, topic), forwarded, findings));
+            } else if (assessment.cut() != null) {
+                first.add(assessment
+                        .cut()
+                        .forecast(topic.name())
+                        .with("salvage", mirror.config().salvage()));
+            }
+            stop.add(result(
+                    topic.name(),
+                    first,
+                    forecast(topic, statuses, forecast),
+                    assessment.gaps().forecast(topic.name()),
+                    forwarded));
         }
         findings.warnings().forEach(stop.operation()::warn);
-        offsets.warnings().forEach(stop.operation()::warn);
-        stop.finish(topics.stream().map(LocalTopic::name).toList());
-    }
-
-    private CompletableFuture<?> previewOffsets(List<LocalTopic> topics) {
-        return stop.drains() || stop.isConsistent()
-                ? CompletableFuture.completedFuture(null)
-                : syncs.covered().preview(topics, stop.keepsLatestOffsets()).thenAccept(preview -> offsets = preview);
+        forecast.warnings().forEach(stop.operation()::warn);
+        stop.finish(assessment.names());
     }
 
     /** An ordinary failover points to the cut, if the mirror has one. */
-    private CompletableFuture<?> reviewCut(List<LocalTopic> topics) {
-        if (stop.isConsistent() && !topics.isEmpty()) {
-            return receipts.cuts()
-                    .review(
-                            topics,
-                            review -> Stages.after(() -> {
-                                cut = review;
-                                if (review.counted()) {
-                                    stop.operation().warn(StatusCode.CUT_COUNTED.of());
-                                }
-                            }));
+    private Optional<Notice> cutWarning(Assessment assessment) {
+        if (assessment.cut() != null) {
+            return assessment.cut().counted() ? Optional.of(StatusCode.CUT_COUNTED.of()) : Optional.empty();
         }
-        CutStatus status =
-                stop.drains() || topics.isEmpty() ? null : receipts.cuts().status();
-        if (status != null && status.isProven()) {
-            stop.operation().warn(StatusCode.CUT_AVAILABLE.of(status.age()).with("ageMs", status.ageMs()));
-        }
-        return CompletableFuture.completedFuture(null);
+        return Optional.ofNullable(
+                        stop.options().drains() || assessment.admitted().isEmpty()
+                                ? null
+                                : assessor.cuts().status())
+                .filter(CutStatus::isProven)
+                .map(cut -> StatusCode.CUT_AVAILABLE.of(cut.age()).with("ageMs", cut.ageMs()));
     }
 
-    private Notice cutForecast(LocalTopic topic) {
-        return cut.forecast(topic.name()).with("salvage", mirror.config().salvage());
-    }
-
-    private static DrainRound.Topic round(
-            DrainRounds rounds,
-            LocalTopic topic,
-            Optional<ClusterMetadata> metadata,
-            Map<SourceKey, EndOffsets.End> ends) {
-        return metadata.map(read -> rounds.of(topic, read, ends))
+    private DrainRound.Topic round(DrainRounds rounds, LocalTopic topic) {
+        return view.metadata()
+                .map(read -> rounds.of(topic, read, view.ends()))
                 .orElseGet(() -> rounds.unread(topic, StatusCode.DRAIN_END_UNKNOWN.of("the source does not respond")));
     }
 
     private void reportUnmirrored(Set<String> sourceTopics) {
         List<String> others = new ArrayList<>();
         for (String name : stop.request().covered(sourceTopics)) {
-            if (stop.drains() && mirror.cluster().topic(name).isEmpty() && mirror.covers(name)) {
+            if (stop.options().drains() && mirror.cluster().topic(name).isEmpty() && mirror.covers(name)) {
                 add(name, "is new on the source; would be mirrored first, then drained");
             } else {
                 others.add(name);
@@ -347,12 +292,13 @@ final class StopDryRun {
         return delays;
     }
 
-    private Notice forecast(
-            LocalTopic topic, StatusSnapshot statuses, Map<SourceKey, EndOffsets.End> ends, boolean responded) {
-        boolean drain = stop.drains();
+    private Notice forecast(LocalTopic topic, StatusSnapshot statuses, Assessor.Forecast forecast) {
+        CutReview cut = forecast.assessment().cut();
+        boolean drain = stop.options().drains();
         List<PartitionStatus> parts = statuses.of(topic.name());
         List<Long> lags = parts.stream()
-                .map(part -> lag(part, ends.get(SourceKey.of(topic, part.id().partition()))))
+                .map(part ->
+                        lag(part, view.ends().get(SourceKey.of(topic, part.id().partition()))))
                 .toList();
         boolean complete = parts.size() >= topic.partitions();
         boolean exact = complete && lags.stream().allMatch(lag -> lag >= 0);
@@ -365,16 +311,21 @@ final class StopDryRun {
         Map<String, String> findings = partitionFindings(parts);
         facts.addAll(findings.values());
         Long offsetsAgeMs = cut == null
-                ? receipts.offsetsAgeMs(
+                ? assessor.offsetsAgeMs(
                         List.of(topic),
-                        each -> Optional.ofNullable(offsets.agesMs().get(each.name())))
+                        each -> Optional.ofNullable(forecast.offsets().agesMs().get(each.name())))
                 : Long.valueOf(cut.ageMs());
         if (offsetsAgeMs != null && !drain) {
             facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
         }
-        differences(topic, statuses, notice -> true).ifPresent(facts::add);
-        differences(topic, statuses, notice -> responded || !notice.is(StatusCode.OFFSETS_OUTDATED))
-                .ifPresent(text -> findings.put("differences", text));
+        List<Notice> differences = assessor.differences(
+                topic, statuses, defects, cut != null, view.metadata().isEmpty());
+        if (!differences.isEmpty()) {
+            String text = "as of the last sync" + (drain ? " (a drain syncs again)" : "") + ": "
+                    + differences.stream().map(ReceiptDraft::text).collect(Collectors.joining("; "));
+            facts.add(text);
+            findings.put("differences", text);
+        }
         FailoverLoss loss =
                 new FailoverLoss(-1, false, Math.max(lag, known.records()), exact, complete ? known.windowMs() : -1, 0);
         return new StopForecast(
@@ -383,7 +334,7 @@ final class StopDryRun {
     }
 
     private Map<String, String> partitionFindings(List<PartitionStatus> parts) {
-        boolean drain = stop.drains();
+        boolean drain = stop.options().drains();
         Map<String, String> findings = new LinkedHashMap<>();
         if (parts.stream().anyMatch(part -> part.openTransaction() >= 0)) {
             findings.put(
@@ -409,18 +360,6 @@ final class StopDryRun {
             findings.put("failed", "partition " + Texts.some(failed) + " is FAILED");
         }
         return findings;
-    }
-
-    private Optional<String> differences(LocalTopic topic, StatusSnapshot statuses, Predicate<Notice> synced) {
-        List<String> differences = receipts.differences(
-                topic,
-                LeftOutRanges.of(mirror, topic, statuses.of(topic.name())),
-                defects.differences(topic.name(), statuses),
-                synced.and(notice -> cut == null || !Receipts.concernsSyncedOffsets(notice)));
-        return differences.isEmpty()
-                ? Optional.empty()
-                : Optional.of("as of the last sync" + (stop.drains() ? " (a drain syncs again)" : "") + ": "
-                        + String.join("; ", differences));
     }
 
     /** Negative if it is not known. */

@@ -2,6 +2,7 @@ package io.kagami.mirror.core.stop;
 
 import io.kagami.mirror.core.group.GroupDifference;
 import io.kagami.mirror.core.start.LeftOut;
+import io.kagami.protocol.status.Consequence;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 
@@ -18,6 +19,7 @@ import org.apache.kafka.common.Uuid;
  * @param cut null unless the failover has taken all its topics to a consistent cut
  * @param cutMissed whether the failover was to go to a consistent cut, and has not
  * @param maySkip the status codes of the differences by which groups may skip work
+ * @param differenceCodes one for each of the differences, in their order; empty before format version 9
  */
 public record Receipt(
         String mirror,
@@ -36,10 +38,17 @@ public record Receipt(
         boolean handover,
         Cut cut,
         boolean cutMissed,
-        List<String> maySkip) {
+        List<String> maySkip,
+        List<Difference> differenceCodes) {
     public Receipt {
         maySkip = maySkip == null ? List.of() : maySkip;
+        differenceCodes = differenceCodes == null ? List.of() : differenceCodes;
     }
+
+    public record Difference(String code, Consequence consequence) {}
+
+    /** The mirrored offsets from the last mirrored offset on, which a consistent failover has removed. */
+    public record Truncated(long offsets, boolean salvaged) {}
 
     /**
      * @param ageMs at the stop
@@ -77,6 +86,7 @@ public record Receipt(
                 false,
                 null,
                 false,
+                List.of(),
                 List.of());
     }
 
@@ -99,7 +109,8 @@ public record Receipt(
                 handover,
                 cut,
                 cutMissed,
-                maySkip);
+                maySkip,
+                differenceCodes);
     }
 
     /**
@@ -117,6 +128,7 @@ public record Receipt(
      * @param remark what is missing or uncertain, or null
      * @param leftOut what the start position has left out; not part of recordsBehind
      * @param offsetGap null unless the failover has skipped offsets
+     * @param truncated the part of recordsBehind that had been mirrored, or null
      */
     public record PartitionReceipt(
             int partition,
@@ -133,7 +145,8 @@ public record Receipt(
             List<AbortedTransaction> aborted,
             String remark,
             LeftOut leftOut,
-            Gap offsetGap) {
+            Gap offsetGap,
+            Truncated truncated) {
         public PartitionReceipt(
                 int partition,
                 int lastMirroredEpoch,
@@ -164,10 +177,20 @@ public record Receipt(
                     aborted,
                     remark,
                     leftOut,
+                    null,
                     null);
         }
 
-        public PartitionReceipt withOffsetGap(Gap gap) {
+        public long truncatedOffsets() {
+            return truncated == null ? 0 : truncated.offsets();
+        }
+
+        /** The offsets that were never mirrored, or -1 if the source's end offset is unknown. */
+        public long lag() {
+            return recordsBehind < 0 ? -1 : Math.max(0, recordsBehind - truncatedOffsets());
+        }
+
+        public PartitionReceipt with(Gap gap, Truncated removed) {
             return new PartitionReceipt(
                     partition,
                     lastMirroredEpoch,
@@ -183,7 +206,8 @@ public record Receipt(
                     aborted,
                     remark,
                     leftOut,
-                    gap);
+                    gap,
+                    removed);
         }
     }
 

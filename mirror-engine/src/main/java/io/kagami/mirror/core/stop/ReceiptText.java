@@ -21,6 +21,7 @@ public final class ReceiptText {
     public static String line(Receipt receipt) {
         List<String> parts = new ArrayList<>();
         parts.add(receipt.handover() ? "handed over at equal end offsets" : behind(receipt));
+        truncated(receipt).ifPresent(parts::add);
         long aborted = receipt.partitions().stream()
                 .flatMap(each -> each.aborted().stream())
                 .map(open -> Map.entry(open.producerId(), open.producerEpoch()))
@@ -51,6 +52,16 @@ public final class ReceiptText {
                         : "; differences from the source: " + String.join("; ", receipt.differences()));
     }
 
+    private static Optional<String> truncated(Receipt receipt) {
+        long offsets = sum(receipt, PartitionReceipt::truncatedOffsets);
+        boolean salvaged = receipt.partitions().stream()
+                .allMatch(each -> each.truncated() == null || each.truncated().salvaged());
+        return offsets == 0
+                ? Optional.empty()
+                : Optional.of(offsets + (offsets == 1 ? " mirrored offset" : " mirrored offsets") + " truncated and "
+                        + (salvaged ? "salvaged" : "not salvaged"));
+    }
+
     private static Optional<String> offsetGap(Receipt receipt) {
         return receipt.partitions().stream()
                 .map(PartitionReceipt::offsetGap)
@@ -71,13 +82,15 @@ public final class ReceiptText {
     }
 
     private static String behind(Receipt receipt) {
-        long records = sum(receipt, PartitionReceipt::recordsBehind);
+        long records = sum(receipt, PartitionReceipt::lag);
         long behindMs = largest(receipt, PartitionReceipt::msBehind);
         long ageMs = largest(receipt, PartitionReceipt::sourceEndAgeMs);
-        String hadAll =
-                behindMs < 0 || records == 0 ? "" : ", last caught up " + seconds(behindMs) + " before failover";
+        // After a consistent failover, this time can be that of the cut.
+        String hadAll = receipt.cut() != null || behindMs < 0 || records == 0
+                ? ""
+                : ", last caught up " + seconds(behindMs) + " before failover";
         if (records < 0) {
-            return "lag unknown" + atLeast(sum(receipt, each -> Math.max(0, each.recordsBehind()))) + hadAll;
+            return "lag unknown" + atLeast(sum(receipt, each -> Math.max(0, each.lag()))) + hadAll;
         }
         if (receipt.partitions().stream().anyMatch(PartitionReceipt::sourceSilent)) {
             // a zero would be taken for "nothing is lost"

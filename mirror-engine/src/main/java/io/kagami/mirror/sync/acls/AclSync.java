@@ -269,7 +269,7 @@ public final class AclSync implements AclGate {
     }
 
     public List<Notice> differences() {
-        return Stream.of(lockDifferences(), lastReport().differences(), credentialDifferences())
+        return Stream.of(lockDifferences(locked), lastReport().differences(), credentialDifferences())
                 .flatMap(List::stream)
                 .toList();
     }
@@ -278,13 +278,14 @@ public final class AclSync implements AclGate {
         return isEnabled() ? access : AccessReport.NONE;
     }
 
-    private List<Notice> lockDifferences() {
+    private static List<Notice> lockDifferences(Collection<String> locked) {
         return locked.isEmpty() ? List.of() : List.of(StatusCode.TOPICS_LOCKED.of(Texts.named(locked, name -> name)));
     }
 
     /** Compares the current ACLs for these topics with the last listing. Topics that have failed over no longer follow the source. */
     public AccessReport verify(Collection<String> selected) {
-        List<Notice> differences = new ArrayList<>(lockDifferences());
+        List<Notice> differences = new ArrayList<>(lockDifferences(
+                locked.stream().filter(Set.copyOf(selected)::contains).toList()));
         AccessReport report = lastReport();
         Set<String> topics = new HashSet<>(covered(Set.of()));
         topics.retainAll(new HashSet<>(selected));

@@ -589,6 +589,17 @@ public final class ConfigSync {
         }
     }
 
+    /** What a round would report about these topics. */
+    public List<Notice> notes(List<LocalTopic> topics) {
+        return differences(
+                topics.stream()
+                        .map(LocalTopic::name)
+                        .filter(topic -> isActive(topic)
+                                || HeldRecords.marked(destination(topic)).any())
+                        .toList(),
+                NOTES_MAX);
+    }
+
     /** The config differences while anything is held, also if the round has failed. */
     public List<Notice> heldNotices() {
         List<Notice> notes = timer.last().notes();

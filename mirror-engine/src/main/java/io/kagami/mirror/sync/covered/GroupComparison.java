@@ -16,6 +16,7 @@ import io.kagami.mirror.status.PartitionStatus;
 import io.kagami.mirror.sync.offsets.GapOffsets;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -247,7 +248,12 @@ public final class GroupComparison {
                         .computeIfAbsent(row.group(), group -> new ArrayList<>())
                         .add(row));
         List<Notice> notices = new ArrayList<>();
-        kinds.forEach((kind, groups) -> notices.add(kind.notice(Texts.named(groups.values(), GroupComparison::text))));
+        kinds.forEach((kind, groups) -> {
+            Notice notice = kind.notice(Texts.named(groups.values(), GroupComparison::text));
+            // A group without an offset starts where its auto.offset.reset says.
+            boolean unset = groups.values().stream().flatMap(List::stream).anyMatch(row -> row.offset() < 0);
+            notices.add(unset ? Consequence.SKIPS.mark(notice) : notice);
+        });
         topics.stream()
                 .filter(failures::containsKey)
                 .findFirst()

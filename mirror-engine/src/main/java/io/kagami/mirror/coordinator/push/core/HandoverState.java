@@ -84,6 +84,11 @@ public record HandoverState(
         return topics.stream().allMatch(topic -> topic.push().stage() == Stage.HANDED_OVER);
     }
 
+    /** Whether the target's log still has all that was compared. It may grow once the handover is decided, because its producers can start. */
+    public static boolean isIntact(long comparedEnd, long targetEnd, boolean decided) {
+        return decided ? targetEnd >= comparedEnd : targetEnd == comparedEnd;
+    }
+
     /** The stage of the topic that is the least advanced. */
     public static Stage stageOf(List<PushedTopic> topics) {
         return topics.stream()
