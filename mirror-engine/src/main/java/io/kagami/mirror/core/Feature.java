@@ -28,6 +28,8 @@ public enum Feature {
     FORMAT_8(6),
     /** The holds, ledger kinds and peer requests that protect records which the source has lost. */
     LAST_COPY(7),
+    /** A stored cut says which topics are behind it, outside it or new. */
+    CUT_STANDINGS(7),
     /** A receipt has the codes of its differences, and the offsets that its failover has truncated. */
     RECEIPT_CODES(7),
     /** A stored sync round has the source's partitions that the mirror has yet to create. */

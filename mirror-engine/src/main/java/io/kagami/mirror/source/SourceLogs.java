@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
@@ -76,12 +77,15 @@ public final class SourceLogs {
     /** @param work gets the broker's part of each list */
     private CompletableFuture<?> onLeaders(
             List<List<PartitionName>> lists,
+            Predicate<PartitionName> optional,
             BiFunction<Connection, List<List<PartitionName>>, CompletableFuture<?>> work) {
         Map<Integer, List<List<PartitionName>>> byLeader = new TreeMap<>();
         for (int i = 0; i < lists.size(); i++) {
             for (PartitionName at : lists.get(i)) {
                 int leader = leader(at);
-                if (leader < 0) {
+                if (leader < 0 && optional.test(at)) {
+                    continue;
+                } else if (leader < 0) {
                     return CompletableFuture.failedFuture(new Unreadable(at, Errors.LEADER_NOT_AVAILABLE));
                 }
                 byLeader.computeIfAbsent(leader, any -> lists.stream()
@@ -97,22 +101,31 @@ public final class SourceLogs {
                 .toArray(CompletableFuture<?>[]::new));
     }
 
-    /** Returns a result for each lookup. A broker gets its parts of them without a pause, and handles them in this order. */
+    /**
+     * Returns a result for each lookup. A broker gets its parts of them without a pause, and handles them in this order.
+     *
+     * @param optional whether a partition's error only leaves it out of the result
+     */
     public CompletableFuture<List<Map<PartitionName, Offset>>> list(
-            List<List<PartitionName>> lookups, OffsetQuery query) {
+            List<List<PartitionName>> lookups, OffsetQuery query, Predicate<PartitionName> optional) {
         List<Map<PartitionName, Offset>> results = lookups.stream()
                 .<Map<PartitionName, Offset>>map(lookup -> new HashMap<>())
                 .toList();
         return onLeaders(
                         lookups,
+                        optional,
                         (connection, led) -> CompletableFuture.allOf(IntStream.range(0, lookups.size())
-                                .mapToObj(i -> list(connection, led.get(i), query, results.get(i)))
+                                .mapToObj(i -> list(connection, led.get(i), query, optional, results.get(i)))
                                 .toArray(CompletableFuture<?>[]::new)))
                 .thenApply(done -> results);
     }
 
     private CompletableFuture<?> list(
-            Connection connection, List<PartitionName> partitions, OffsetQuery query, Map<PartitionName, Offset> into) {
+            Connection connection,
+            List<PartitionName> partitions,
+            OffsetQuery query,
+            Predicate<PartitionName> optional,
+            Map<PartitionName, Offset> into) {
         if (partitions.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -120,10 +133,11 @@ public final class SourceLogs {
                         .sendTo(connection::send))
                 .thenAccept(results -> results.forEach((partition, result) -> {
                     PartitionName at = new PartitionName(partition.topic(), partition.partition());
-                    if (!result.ok() || result.value() < 0) {
+                    if (result.ok() && result.value() >= 0) {
+                        into.put(at, new Offset(connection.node().id(), result.value()));
+                    } else if (!optional.test(at)) {
                         throw new Unreadable(at, result.ok() ? Errors.OFFSET_NOT_AVAILABLE : result.error());
                     }
-                    into.put(at, new Offset(connection.node().id(), result.value()));
                 }));
     }
 
@@ -136,6 +150,7 @@ public final class SourceLogs {
         Map<PartitionName, Long> targets = new HashMap<>();
         return onLeaders(
                 List.of(List.copyOf(positions.keySet())),
+                at -> false,
                 (connection, led) -> flow.iterate(led.get(0), List::isEmpty, behind -> {
                     String topic = behind.get(0).topic();
                     SourceKey key = new SourceKey(topic, topicId, 0);

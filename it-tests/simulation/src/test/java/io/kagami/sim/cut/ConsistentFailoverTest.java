@@ -330,16 +330,15 @@ class ConsistentFailoverTest {
 
     /** The groups are then requested for no partition at all. */
     @Test
-    void itIsRefusedAfterTheSourceHasLostAllTopics() {
+    void theLastCutStaysAfterTheSourceHasLostAllTopics() {
         simulate(() -> {
             startWithCut();
             pipelines.hold();
             topics().forEach(world.source.topics::remove);
             world.crash(false);
             world.run(10_000);
-            TargetWorld.refusal(world.operator.stop(ALL, Permit.CONSISTENT, Permit.FORCE));
-            Operator.ok(world.operator.stop(ALL, Permit.FORCE));
-            assertThat(world.operator.receipts()).isNotEmpty().allMatch(receipt -> receipt.cut() == null);
+            Operator.ok(world.operator.stop(ALL, Permit.CONSISTENT, Permit.FORCE));
+            assertReachedCut();
         });
     }
 

@@ -7,6 +7,7 @@ import io.kagami.mirror.coordinator.cut.core.ProvenCut;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.CutHold;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.loop.Halt;
@@ -30,6 +31,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -52,6 +54,7 @@ final class CutKeeper {
 
     private static final int EARLY_ROUNDS = 4;
     private static final int ROUNDS_PER_HOLD = 4;
+    /** The longest time between two discoveries while the cut waits for the same partitions. */
     private static final long DISCOVERY_MS = 10_000;
     /** The pause after a cause that only a change on the source removes. */
     private static final long BLOCKED_MS = 5_000;
@@ -79,8 +82,8 @@ final class CutKeeper {
     private boolean invalid;
     /** Whether the session must end without storing another cut. */
     private boolean outdated;
-    /** By topic and partition, how far the log start offsets may follow the source's. */
-    private Map<String, List<Long>> sourceStarts = Map.of();
+    /** How far the log start offsets may follow the source's. */
+    private ToLongFunction<PartitionName> sourceStarts = at -> 0;
     /** Why the last session has ended or could not start, until a cut is stored. */
     private Notice halted;
     /** Why the last round could not read the source or store the cut. */
@@ -92,6 +95,8 @@ final class CutKeeper {
     private long provenAtMs = Long.MIN_VALUE;
     private long stalledMs;
     private long nextDiscoveryMs = Long.MIN_VALUE;
+    private long absentSinceMs;
+    private Set<PartitionName> absent = Set.of();
     private int partitions;
     /** The consecutive rounds that have not admitted their barrier. */
     private long roundsBehind;
@@ -174,7 +179,10 @@ final class CutKeeper {
             halted = topics.isEmpty() ? null : forwarded.orElseGet(StatusCode.CUT_NEEDS_UPGRADE::of);
             return CompletableFuture.completedFuture(null);
         }
-        if (outdated || (session != null && !session.scope().local().equals(CutScope.Local.of(mirror)))) {
+        if (outdated
+                || (session != null
+                        && !session.groupFilter()
+                                .equals(groupFilter(mirror.config().filters())))) {
             endSession();
             outdated = false;
         }
@@ -186,7 +194,7 @@ final class CutKeeper {
             invalid = !stored.isEmpty();
             throw new Halt(StatusCode.CUT_SOURCE_IS_MIRROR.of(Texts.named(copies, Printable::of)));
         }
-        return session == null ? start() : advance(session);
+        return session == null ? start() : advance(session, topics);
     }
 
     static Optional<Notice> forwarded(List<LocalTopic> topics) {
@@ -199,23 +207,20 @@ final class CutKeeper {
 
     private CompletableFuture<?> start() {
         return Stages.<Void>of(done -> source.mirrors().refresh(() -> done.complete(null)))
-                .thenCompose(refreshed -> CutScope.read(mirror, source))
-                .thenCompose(scope -> {
-                    CutSession next = new CutSession(mirror, source, leaders, syncs.newCommitTail(), scope);
-                    partitions = scope.mirroredPartitions().size();
-                    return next.start(syncs.groupsOf(scope.topics().stream()
-                                    .map(CutScope.Topic::name)
-                                    .toList()))
-                            .whenComplete((done, failure) -> {
-                                session = next;
-                                if (failure != null) {
-                                    endSession();
-                                } else if (halted != null
-                                        && !halted.is(StatusCode.CUT_TOO_LARGE)
-                                        && !halted.is(StatusCode.CUT_RECORD_UNKNOWN)) {
-                                    halted = null;
-                                }
-                            });
+                .thenCompose(refreshed -> CutMembers.read(mirror, source, stored))
+                .thenCompose(members -> {
+                    CutSession next = new CutSession(mirror, source, leaders, syncs, members, () -> sendHolds(false));
+                    return next.start().whenComplete((done, failure) -> {
+                        partitions = next.partitions();
+                        session = next;
+                        if (failure != null) {
+                            endSession();
+                        } else if (halted != null
+                                && !halted.is(StatusCode.CUT_TOO_LARGE)
+                                && !halted.is(StatusCode.CUT_RECORD_UNKNOWN)) {
+                            halted = null;
+                        }
+                    });
                 })
                 // The floor is read after this, so it lies above all that has been compacted.
                 .thenCompose(started -> sendHolds(false).whenComplete((done, failure) -> {
@@ -225,7 +230,8 @@ final class CutKeeper {
                 }));
     }
 
-    private CompletableFuture<?> advance(CutSession current) {
+    private CompletableFuture<?> advance(CutSession current, List<LocalTopic> topics) {
+        current.members().onRound(topics);
         return current.round(this::onTruncations)
                 .exceptionallyCompose(failure -> {
                     // The tracker may have taken only part of its input.
@@ -238,17 +244,27 @@ final class CutKeeper {
                 .thenCompose(unread -> store(current).thenRun(() -> {
                     failed = unread.map(failure -> StatusCode.CUT_FAILED.of(Texts.reason(failure)))
                             .orElse(null);
-                    if (!current.tracker().absentPartitions().isEmpty()) {
-                        discover();
-                    }
+                    partitions = current.partitions();
+                    awaitAbsent(current);
                 }));
     }
 
+    /** A partition for which commits have begun to wait is looked for at once. */
+    private void awaitAbsent(CutSession current) {
+        Set<PartitionName> before = absent;
+        absent = current.tracker().absentPartitions();
+        if (!before.containsAll(absent)) {
+            absentSinceMs = mirror.executor().elapsedMs();
+            nextDiscoveryMs = Long.MIN_VALUE;
+            roundsBehind = 0;
+        }
+        if (!absent.isEmpty() && discover((mirror.executor().elapsedMs() - absentSinceMs) / 2)) {
+            current.members().suspect();
+        }
+    }
+
     private void onTruncations(MirrorPartition id, Cuts truncations) {
-        if (!truncations.all().isEmpty()
-                && stored.partition(id)
-                        .filter(cut -> !cut.survives(truncations))
-                        .isPresent()) {
+        if (stored.partition(id).filter(cut -> !cut.survives(truncations)).isPresent()) {
             invalid = true;
             lost = StatusCode.CUT_LOG_TRUNCATED.of(id);
         }
@@ -256,7 +272,7 @@ final class CutKeeper {
 
     private CompletableFuture<Void> store(CutSession current) {
         boolean whole = !continued;
-        Map<String, List<Long>> starts = current.tracker().sourceStarts();
+        ToLongFunction<PartitionName> starts = current.tracker().sourceStarts();
         Optional<ProvenCut> cut =
                 invalid || outdated ? Optional.empty() : current.tracker().takeCut(whole);
         if (cut.isEmpty()) {
@@ -265,11 +281,7 @@ final class CutKeeper {
         }
         continued = false;
         return stored.replace(
-                        cut.get(),
-                        current.scope(),
-                        groupFilter(current.scope().local().filters()),
-                        whole,
-                        () -> !inUse.getAsBoolean())
+                        cut.get(), current.members().scope(), current.groupFilter(), whole, () -> !inUse.getAsBoolean())
                 .thenAccept(written -> {
                     continued = written;
                     if (written) {
@@ -311,21 +323,29 @@ final class CutKeeper {
         endSession();
         halted = halt.notice();
         if (halted.is(StatusCode.CUT_WAITS_FOR_TOPICS)) {
-            discover();
+            discover(2 * ROUND_MS);
         }
         return !invalid && BLOCKS.stream().anyMatch(halted::is) ? Math.max(BLOCKED_MS, 10 * roundMs()) : roundMs();
     }
 
-    private void discover() {
-        if (mirror.executor().elapsedMs() >= nextDiscoveryMs) {
-            nextDiscoveryMs = mirror.executor().elapsedMs() + DISCOVERY_MS;
+    /** Returns false during the pause after the previous discovery. */
+    private boolean discover(long pauseMs) {
+        boolean due = mirror.executor().elapsedMs() >= nextDiscoveryMs;
+        if (due) {
+            nextDiscoveryMs = mirror.executor().elapsedMs() + Math.min(pauseMs, DISCOVERY_MS);
             discover.run();
         }
+        return due;
     }
 
     private void endSession() {
         if (session != null) {
             session.close();
+            // The function would keep the tracker in memory.
+            Map<PartitionName, Long> starts = new HashMap<>();
+            session.members().scope().topics().forEach(topic -> topic.all()
+                    .forEach(at -> starts.put(at, sourceStarts.applyAsLong(at))));
+            sourceStarts = at -> starts.getOrDefault(at, 0L);
         }
         session = null;
         continued = false;
@@ -361,15 +381,19 @@ final class CutKeeper {
     /** Before the first cut, no deletion may overtake the scans, and compaction stays where the session began. */
     private Map<Uuid, List<CutHold>> holds(boolean releasesStarts) {
         Map<Uuid, List<CutHold>> holds = new HashMap<>();
-        for (CutScope.Topic topic :
-                session == null ? List.<CutScope.Topic>of() : session.scope().topics()) {
+        for (CutScope.Topic topic : session == null
+                ? List.<CutScope.Topic>of()
+                : session.members().scope().topics()) {
+            if (session.tracker().topics().isOutside(topic.name())) {
+                continue;
+            }
             holds.put(
                     topic.topicId(),
                     topic.all().stream()
                             .map(at -> new CutHold(
                                     session.startOffset(at),
                                     Long.MAX_VALUE,
-                                    releasesStarts ? Long.MAX_VALUE : sourceStart(topic.name(), at.partition())))
+                                    releasesStarts ? Long.MAX_VALUE : sourceStarts.applyAsLong(at)))
                             .toList());
         }
         stored.topics()
@@ -379,29 +403,27 @@ final class CutKeeper {
                                 .mapToObj(number -> new CutHold(
                                         topic.partition(number).stableOffset(),
                                         topic.partition(number).endOffset(),
-                                        sourceStart(name, number)))
+                                        Math.min(
+                                                topic.partition(number).endOffset(),
+                                                sourceStarts.applyAsLong(new PartitionName(name, number)))))
                                 .toList()));
         return holds;
     }
 
-    private long sourceStart(String topic, int partition) {
-        List<Long> starts = sourceStarts.getOrDefault(topic, List.of());
-        return partition < starts.size() ? starts.get(partition) : 0;
-    }
-
-    /** Ends the session, and deletes the stored cut if it includes the offset. */
+    /** Ends the session if it has passed the offset, and deletes the stored cut if that includes it. */
     CompletableFuture<Void> beforePadding(MirrorPartition id, long offset) {
+        outdated |= session == null || !session.beforePadding(id, offset);
         return beforeChange(id, cut -> cut.endOffset() > offset, StatusCode.CUT_LOG_TRUNCATED);
     }
 
-    /** Ends the session, and deletes the stored cut if it includes the partition. */
+    /** Ends the session, and deletes the stored cut if it includes records of the partition. */
     CompletableFuture<Void> beforeRepair(MirrorPartition id) {
-        return beforeChange(id, cut -> true, StatusCode.CUT_LOG_REPAIRED);
+        outdated = true;
+        return beforeChange(id, cut -> cut.endOffset() > 0, StatusCode.CUT_LOG_REPAIRED);
     }
 
     private CompletableFuture<Void> beforeChange(
             MirrorPartition id, Predicate<PartitionCut> affected, StatusCode reason) {
-        outdated = true;
         return stored.settle().thenCompose(settled -> {
             if (stored.partition(id).filter(affected).isEmpty()) {
                 return CompletableFuture.completedFuture(null);

@@ -3,23 +3,32 @@ package io.kagami.mirror.coordinator.cut;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.cut.TopicStanding;
+import io.kagami.mirror.core.cut.TopicStanding.Place;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.sync.covered.RowCodec;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.zip.CRC32C;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
-/** The names and bytes of the rows in which a cut is stored: a header, one for each topic, and one for each group and topic. */
+/** The names and bytes of the rows in which a cut is stored: a header, one for each topic, one for each group and topic, and the standings. */
 final class CutRows {
     static final String HEADER = "h";
+    static final String SCOPE = "n";
+    static final String PRODUCERS = "p";
+    private static final String STANDING = "s/";
     private static final String TOPIC = "t/";
     private static final String GROUP = "g/";
+    private static final List<Place> PLACES = List.of(Place.CURRENT, Place.BEHIND, Place.OUTSIDE);
 
     /**
      * @param atMs see {@link ProvenCut#atMs}, but on the wall clock
@@ -63,6 +72,10 @@ final class CutRows {
 
     static String topicRow(String topic) {
         return TOPIC + topic;
+    }
+
+    static String standingRow(String topic) {
+        return STANDING + topic;
     }
 
     static String groupRow(GroupOffsets offsets) {
@@ -144,6 +157,57 @@ final class CutRows {
             }
         });
         return topics;
+    }
+
+    /** Null if there is nothing to store. */
+    static ByteBuffer bytes(TopicStanding standing) {
+        return standing.equals(TopicStanding.PLAIN)
+                ? null
+                : RowCodec.encode(
+                        out -> out.int8(PLACES.indexOf(standing.place())).flag(standing.transactional()));
+    }
+
+    /** By name. */
+    static Map<String, TopicStanding> standings(Map<String, ByteBuffer> rows) {
+        Map<String, TopicStanding> standings = new HashMap<>();
+        rows.forEach((name, row) -> {
+            if (name.startsWith(STANDING)) {
+                ByteBuffer in = row.duplicate();
+                standings.put(
+                        name.substring(STANDING.length()), new TopicStanding(PLACES.get(in.get()), in.get() != 0));
+            }
+        });
+        return standings;
+    }
+
+    /** Without its topics, which have rows of their own. */
+    static ByteBuffer bytes(CutScope scope) {
+        return RowCodec.encode(out -> out.list(scope.newTopics().include(), out::text)
+                .list(scope.newTopics().exclude(), out::text)
+                .list(scope.newTopics().except(), out::text)
+                .list(scope.missed(), out::text));
+    }
+
+    /** @param row null before format version 9 */
+    static CutScope scope(ByteBuffer row) {
+        if (row == null) {
+            return new CutScope(List.of(), NewTopics.NONE, List.of());
+        }
+        ByteBuffer in = row.duplicate();
+        return new CutScope(List.of(), new NewTopics(texts(in), texts(in), texts(in)), texts(in));
+    }
+
+    private static List<String> texts(ByteBuffer in) {
+        return RowCodec.readList(in, RowCodec::readText);
+    }
+
+    static ByteBuffer bytes(Set<Long> producers) {
+        return RowCodec.encode(out -> out.list(new TreeSet<>(producers), out::varlong));
+    }
+
+    /** @param row null before format version 9 */
+    static Set<Long> producers(ByteBuffer row) {
+        return row == null ? Set.of() : Set.copyOf(RowCodec.readList(row.duplicate(), ByteUtils::readVarlong));
     }
 
     /** Null if there is nothing to store. */

@@ -3,11 +3,12 @@ package io.kagami.mirror.coordinator.cut;
 import io.kagami.log.core.ControlRecord;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.cut.core.Copying;
 import io.kagami.mirror.coordinator.cut.core.CutTracker;
 import io.kagami.mirror.coordinator.cut.core.SourceEnds;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.PartitionName;
-import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.cut.LogScan;
 import io.kagami.mirror.core.cut.Piece;
 import io.kagami.mirror.core.cut.PieceScan;
 import io.kagami.mirror.loop.Flow;
@@ -20,6 +21,7 @@ import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceLogs;
 import io.kagami.mirror.source.SourceLogs.Offset;
+import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.offsets.CommitTail;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
@@ -30,9 +32,12 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +48,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -58,107 +64,210 @@ final class CutSession {
     private static final long SETTLE_MS = 150;
 
     private static final long STUCK_MS = 120_000;
-    private static final long GONE_MS = 30_000;
+    /** How long the commits of a group are ignored that the principal may not describe. */
+    private static final long HIDDEN_MS = 60_000;
+
     private static final int INFLATED_BYTES_MAX = 16 << 20;
+
+    /** @param piecesFrom {@link Long#MAX_VALUE} outside the cut, where only the log's end matters */
+    private record Scanned(PartitionName at, long piecesFrom) {}
+
+    /**
+     * What a round reads, for one version of the tracker's topics.
+     *
+     * @param listed the logs of a barrier
+     * @param outside the topics that may enter
+     */
+    private record Logs(
+            long version,
+            List<PartitionName> listed,
+            Map<MirrorPartition, Scanned> scanned,
+            List<CutScope.Topic> outside) {}
 
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final Flow flow;
     private final CommitTail commits;
-    private final CutScope scope;
+    private final Syncs syncs;
+    private final CutMembers members;
+    private final TopicEntries entries;
     private final SourceLogs sourceLogs;
     private final CutTracker tracker;
-    private final List<PartitionName> logs;
-    /** The mirror's logs. */
-    private final Map<MirrorPartition, PartitionName> partitions = new LinkedHashMap<>();
-
+    private final String groupFilter;
+    /** A log without an entry is new, and is followed from offset 0. */
     private final Map<PartitionName, Long> piecesFrom = new HashMap<>();
+    /** Where a log is about to get padding. */
+    private final Map<MirrorPartition, Long> paddings = new HashMap<>();
+
     private final Map<PartitionName, Long> offsetsPositions = new LinkedHashMap<>();
     private final Map<PartitionName, Long> statePositions = new LinkedHashMap<>();
     /** Why the current round could not read all of the source, or null. */
     private Throwable readFailure;
-    /** From this time on, the source is not read before its metadata has confirmed the scope. */
-    private long confirmAtMs;
 
+    private Logs logs;
+    /** The number of logs that the last barrier has lacked. */
+    private int unlisted;
+
+    private long expireAtMs;
+
+    /** @param sendHolds completes when all brokers have the present holds */
     CutSession(
-            MirrorContext mirror, SourceCluster source, PartitionLeaders leaders, CommitTail commits, CutScope scope) {
+            MirrorContext mirror,
+            SourceCluster source,
+            PartitionLeaders leaders,
+            Syncs syncs,
+            CutMembers members,
+            Supplier<CompletableFuture<?>> sendHolds) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
         this.flow = new Flow(mirror.executor());
-        this.commits = commits;
-        this.scope = scope;
+        this.syncs = syncs;
+        this.commits = syncs.newCommitTail();
+        this.members = members;
+        this.tracker = members.tracker();
+        this.groupFilter = CutKeeper.groupFilter(mirror.config().filters());
         this.sourceLogs = new SourceLogs(mirror, source);
-        this.logs = Stream.concat(scope.mirroredPartitions().stream(), scope.offsets().all().stream())
-                .toList();
-        scope.topics().forEach(topic -> topic.all()
-                .forEach(at -> partitions.put(
-                        new MirrorPartition(mirror.name(), at.topic(), topic.topicId(), at.partition()), at)));
-        TopicSelector groups = mirror.config().syncs().groups();
-        this.tracker = new CutTracker(
-                logs, at -> mirror.covers(at.topic()) && !scope.gone().contains(at.topic()), groups::matches);
-        onConfirmed();
+        this.entries = new TopicEntries(mirror, members, sourceLogs, (partitions, receiver) -> sendHolds
+                .get()
+                .thenCompose(held -> readGroups(partitions, receiver)));
     }
 
-    CutScope scope() {
-        return scope;
+    CutMembers members() {
+        return members;
+    }
+
+    String groupFilter() {
+        return groupFilter;
     }
 
     /** No cut of this session is below this offset. */
     long startOffset(PartitionName log) {
-        return piecesFrom.get(log);
+        return piecesFrom.getOrDefault(log, 0L);
+    }
+
+    private Logs logs() {
+        if (logs != null && logs.version() == tracker.topics().version()) {
+            return logs;
+        }
+        logs = new Logs(
+                tracker.topics().version(),
+                new ArrayList<>(members.offsets().all()),
+                new LinkedHashMap<>(),
+                new ArrayList<>());
+        Set<String> followed = new HashSet<>();
+        for (CutScope.Topic topic : members.scope().topics()) {
+            boolean outside = tracker.topics().isOutside(topic.name());
+            Copying copying = members.copying(topic.name());
+            if (!outside) {
+                followed.add(topic.name());
+            } else if (copying == Copying.ACTIVE) {
+                logs.outside().add(topic);
+            } else {
+                continue;
+            }
+            for (PartitionName at : topic.all()) {
+                logs.scanned()
+                        .put(
+                                new MirrorPartition(mirror.name(), at.topic(), topic.topicId(), at.partition()),
+                                new Scanned(at, outside ? Long.MAX_VALUE : startOffset(at)));
+                if (copying != Copying.GONE) {
+                    logs.listed().add(at);
+                }
+            }
+        }
+        piecesFrom.keySet().removeIf(at -> !followed.contains(at.topic()));
+        paddings.keySet().retainAll(logs.scanned().keySet());
+        return logs;
+    }
+
+    /** The partitions that the rules apply to, and that the source still has. */
+    private Set<PartitionName> followed() {
+        return members.scope().topics().stream()
+                .filter(topic ->
+                        !tracker.topics().isOutside(topic.name()) && members.copying(topic.name()) != Copying.GONE)
+                .flatMap(topic -> topic.all().stream())
+                .collect(Collectors.toCollection(LinkedHashSet::new));
+    }
+
+    /** The number that a round scans. */
+    int partitions() {
+        return logs().scanned().size();
+    }
+
+    /** The next scan that passes the offset has a gap. Returns false if one has passed it already, so that the session must end. */
+    boolean beforePadding(MirrorPartition id, long offset) {
+        Scanned log = logs().scanned().get(id);
+        if (log == null || tracker.topics().isOutside(id.topic())) {
+            return true;
+        }
+        paddings.merge(id, offset, Math::min);
+        return tracker.scannedOffset(log.at()) <= offset;
     }
 
     CutTracker tracker() {
         return tracker;
     }
 
-    /**
-     * Finds where to begin in each log, in the order that {@link CutTracker} requires. The first reads show a missing ACL before all groups are fetched.
-     *
-     * @param syncedGroups are requested by name, because a listing can miss a group
-     */
-    CompletableFuture<?> start(Set<String> syncedGroups) {
-        return list(logs, OffsetQuery.LAST_STABLE)
+    /** Finds where to begin in each log, in the order that {@link CutTracker} requires. The first reads show a missing ACL before all groups are fetched. */
+    CompletableFuture<?> start() {
+        return list(
+                        Stream.concat(followed().stream(), members.offsets().all().stream())
+                                .toList(),
+                        OffsetQuery.LAST_STABLE)
                 .thenCompose(stable -> {
-                    stable.forEach((at, found) -> piecesFrom.put(at, found.offset()));
-                    for (PartitionName at : scope.offsets().all()) {
-                        offsetsPositions.put(at, piecesFrom.get(at));
-                        tracker.onOffsets(at, piecesFrom.get(at), null, Collections.emptySortedMap());
+                    followed().forEach(at -> piecesFrom.put(at, stable.get(at).offset()));
+                    for (PartitionName at : members.offsets().all()) {
+                        offsetsPositions.put(at, stable.get(at).offset());
+                        tracker.onOffsets(at, stable.get(at).offset(), null, Collections.emptySortedMap());
                     }
-                    return list(scope.states().all(), OffsetQuery.HIGH_WATERMARK);
+                    return list(members.states().all(), OffsetQuery.HIGH_WATERMARK);
                 })
                 .thenCompose(ends -> {
-                    scope.states()
+                    members.states()
                             .all()
                             .forEach(at -> statePositions.put(at, ends.get(at).offset()));
-                    return readOffsets();
+                    return members.onTailFound();
                 })
-                .thenCompose(read -> sourceLogs.read(scope.states().topicId(), statePositions, this::onStates))
-                .thenCompose(read -> SourceOffsets.readAll(
-                        mirror, source, syncedGroups, Set.copyOf(scope.mirroredPartitions()), tracker::onFetched))
+                .thenCompose(listed -> readOffsets())
+                .thenCompose(read -> sourceLogs.read(members.states().topicId(), statePositions, this::onStates))
+                .thenCompose(read -> readGroups(followed(), tracker::onFetched))
+                .thenAccept(CutSession::requireNone)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(classify(failure)));
+    }
+
+    /** The synced groups are requested by name, because a listing can miss a group. */
+    private CompletableFuture<Set<String>> readGroups(Set<PartitionName> partitions, SourceOffsets.Receiver receiver) {
+        Set<String> synced = syncs.groupsOf(
+                partitions.stream().map(PartitionName::topic).distinct().toList());
+        return SourceOffsets.readAll(mirror, source, synced, partitions, receiver);
+    }
+
+    private static void requireNone(Collection<String> deniedGroups) {
+        if (!deniedGroups.isEmpty()) {
+            throw new Halt(StatusCode.CUT_GROUPS_DENIED.of(Texts.named(deniedGroups, Printable::of)));
+        }
     }
 
     /**
      * Advances the tracker. Without the source, it still takes what the leaders have. Completes with why the source could not be read, if it could not.
      *
-     * @param scanned is told each partition's truncations
+     * @param scanned is told the truncations of each partition that has any
      */
     CompletableFuture<Optional<Throwable>> round(BiConsumer<MirrorPartition, Cuts> scanned) {
         readFailure = null;
         commits.takeShareOffsets().forEach(tracker::onShareOffsets);
         CompletableFuture<SourceEnds> ends = new CompletableFuture<>();
-        return tolerate(() -> readEnds().thenAccept(read -> {
-                    require(tracker.onEnds(read));
-                    ends.complete(read);
-                }))
+        return tolerate(() -> members.refresh()
+                        .thenCompose(refreshed -> entries.advance(logs().outside(), piecesFrom::put))
+                        .thenCompose(entered -> readBarrier())
+                        .thenAccept(ends::complete))
                 .thenCompose(read -> flow.delay(SETTLE_MS))
-                .thenCompose(settled -> CompletableFuture.allOf(
-                        tolerate(() -> readOffsets().thenRun(() -> ends.thenAccept(this::onOffsetsRead))),
-                        scan(scanned)))
-                .thenCompose(read -> tolerate(this::readStates))
+                .thenCompose(settled -> tolerate(members::refresh))
+                .thenCompose(confirmed ->
+                        confirmed ? CompletableFuture.allOf(tolerate(this::readOffsets), scan(scanned)) : scan(scanned))
+                .thenCompose(read -> tolerate(() -> members.refresh().thenCompose(refreshed -> readStates())))
                 .thenCompose(commitsKnown -> {
                     require(tracker.advance(commitsKnown));
                     requireRoom(tracker.size());
@@ -167,49 +276,74 @@ final class CutSession {
                                 .of()
                                 .causedBy(obstacle().stream().toList()));
                     }
-                    Set<String> groups = tracker.unfetchedGroups();
-                    return groups.isEmpty()
-                            ? CompletableFuture.completedFuture(true)
-                            : tolerate(() -> SourceOffsets.readNamed(
-                                    mirror,
-                                    source,
-                                    groups,
-                                    Set.copyOf(scope.mirroredPartitions()),
-                                    tracker::onRefetched));
+                    return tolerate(this::checkGroups);
                 })
-                .thenApply(done -> Optional.ofNullable(readFailure));
+                .thenApply(done -> {
+                    if (ends.isDone()) {
+                        onOffsetsRead(ends.join());
+                    }
+                    return Optional.ofNullable(readFailure);
+                });
+    }
+
+    /** A log that has become shorter or unreadable may be that of a deleted or recreated topic, so the metadata is read before that is believed. */
+    private CompletableFuture<SourceEnds> readBarrier() {
+        return readEnds().thenCompose(first -> {
+            int lacking = logs().listed().size() - first.logs().size();
+            boolean taken = lacking <= unlisted && tracker.onEnds(first).isEmpty();
+            unlisted = lacking;
+            if (!taken || lacking > 0) {
+                members.suspect();
+            }
+            return taken
+                    ? CompletableFuture.completedFuture(first)
+                    : members.refresh().thenCompose(refreshed -> readEnds()).thenApply(second -> {
+                        require(tracker.onEnds(second));
+                        return second;
+                    });
+        });
+    }
+
+    /** A denied group is left out, unless it commits in transactions. Those could not be kept with their offsets. */
+    private CompletableFuture<?> checkGroups() {
+        if (mirror.executor().elapsedMs() >= expireAtMs) {
+            expireAtMs = mirror.executor().elapsedMs() + HIDDEN_MS;
+            tracker.expireHiddenGroups();
+        }
+        Set<String> required = tracker.unfetchedGroups();
+        Set<String> groups = tracker.uncheckedGroups();
+        groups.addAll(required);
+        if (groups.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return SourceOffsets.readNamed(mirror, source, groups, followed(), (group, committed, pending) -> {
+                    if (required.contains(group)) {
+                        tracker.onRefetched(group, committed, pending);
+                    } else {
+                        tracker.onVisible(group, committed);
+                    }
+                })
+                .thenAccept(denied -> {
+                    requireNone(denied.stream().filter(required::contains).toList());
+                    if (!denied.isEmpty()) {
+                        tracker.onHidden(denied);
+                    }
+                });
     }
 
     /** Completes with whether the read has succeeded. */
     private CompletableFuture<Boolean> tolerate(Supplier<CompletableFuture<?>> read) {
-        return confirmScope().thenCompose(confirmed -> read.get()).handle((done, failure) -> {
+        return read.get().handle((done, failure) -> {
             Throwable cause = failure == null ? null : classify(failure);
             if (cause instanceof Halt halt) {
                 throw halt;
             }
             readFailure = readFailure == null ? cause : readFailure;
-            confirmAtMs = cause == null ? confirmAtMs : Long.MIN_VALUE;
+            if (cause != null) {
+                members.suspect();
+            }
             return cause == null;
         });
-    }
-
-    /** After a failed request, a leader may have moved, or a topic may have been deleted and created again. */
-    private CompletableFuture<?> confirmScope() {
-        if (mirror.executor().elapsedMs() < confirmAtMs) {
-            return CompletableFuture.completedFuture(null);
-        }
-        return CutScope.read(mirror, source).thenAccept(current -> {
-            if (!current.equals(scope)) {
-                throw new Halt(StatusCode.CUT_FAILED.of("the topics have changed, so the proof begins again"));
-            }
-            onConfirmed();
-        });
-    }
-
-    /** A topic may seem gone only because a broker's metadata was outdated. */
-    private void onConfirmed() {
-        confirmAtMs =
-                scope.gone().isEmpty() ? Long.MAX_VALUE : mirror.executor().elapsedMs() + GONE_MS;
     }
 
     /** Turns the errors that no retry removes into a {@link Halt}. */
@@ -249,17 +383,18 @@ final class CutSession {
     }
 
     private CompletableFuture<Map<PartitionName, Offset>> list(List<PartitionName> some, OffsetQuery query) {
-        return sourceLogs.list(List.of(some), query).thenApply(results -> results.get(0));
+        return sourceLogs.list(List.of(some), query, at -> false).thenApply(results -> results.get(0));
     }
 
     private CompletableFuture<SourceEnds> readEnds() {
         long readAtMs = mirror.executor().elapsedMs();
-        List<PartitionName> states = tracker.counts() ? scope.states().all() : List.of();
+        List<PartitionName> states = tracker.counts() ? members.states().all() : List.of();
         OffsetQuery query = OffsetQuery.HIGH_WATERMARK;
         return list(states, query).thenCompose(before -> sourceLogs
-                .list(List.of(states, logs, states), query)
+                .list(List.of(states, logs().listed(), states), query, this::isOptional)
                 .thenCompose(inner -> list(states, query).thenApply(after -> {
-                    Map<PartitionName, SourceEnds.End> ends = new HashMap<>();
+                    Map<PartitionName, SourceEnds.End> ends =
+                            new HashMap<>(2 * inner.get(1).size());
                     inner.get(1).forEach((at, end) -> ends.put(at, new SourceEnds.End(end.broker(), end.offset())));
                     Map<Integer, SourceEnds.Bracket> brackets = new HashMap<>();
                     for (PartitionName at : states) {
@@ -277,19 +412,46 @@ final class CutSession {
                 })));
     }
 
-    private CompletableFuture<?> scan(BiConsumer<MirrorPartition, Cuts> scanned) {
+    private boolean isOptional(PartitionName at) {
+        return !at.topic().equals(members.states().name()) && !tracker.topics().isAwaited(at);
+    }
+
+    private CompletableFuture<Void> scan(BiConsumer<MirrorPartition, Cuts> scanned) {
+        Map<MirrorPartition, Scanned> partitions = logs().scanned();
         List<LeaderCalls.Scan> scans = new ArrayList<>(partitions.size());
-        partitions.forEach(
-                (id, at) -> scans.add(new LeaderCalls.Scan(id, tracker.scannedOffset(at), piecesFrom.get(at))));
+        partitions.forEach((id, log) -> scans.add(new LeaderCalls.Scan(
+                id, log.piecesFrom() == Long.MAX_VALUE ? -1 : tracker.scannedOffset(log.at()), log.piecesFrom())));
         return leaders.scan(scans).thenAccept(responses -> {
-            responses.forEach(found -> found.forEach((id, scan) -> scanned.accept(id, scan.truncations())));
-            responses.forEach(found -> found.forEach((id, scan) -> require(tracker.onScan(partitions.get(id), scan))));
+            List<Notice> problems = new ArrayList<>();
+            responses.forEach(found -> found.forEach((id, scan) -> {
+                tracker.onScan(partitions.get(id).at(), withPadding(id, scan)).ifPresent(problems::add);
+                if (!scan.truncations().all().isEmpty() && !tracker.topics().isOutside(id.topic())) {
+                    scanned.accept(id, scan.truncations());
+                }
+            }));
+            require(problems.stream().findFirst());
         });
+    }
+
+    /** A scan can end among the padding's ABORT markers, which look like the source's. */
+    private LogScan withPadding(MirrorPartition id, LogScan scan) {
+        if (paddings.isEmpty() || scan.endOffset() <= paddings.getOrDefault(id, Long.MAX_VALUE)) {
+            return scan;
+        }
+        paddings.remove(id);
+        return new LogScan(
+                scan.endOffset(),
+                scan.pieces(),
+                true,
+                true,
+                scan.startOffset(),
+                scan.sourceStartOffset(),
+                scan.truncations());
     }
 
     private CompletableFuture<?> readOffsets() {
         return sourceLogs.read(
-                scope.offsets().topicId(),
+                members.offsets().topicId(),
                 offsetsPositions,
                 (at, from, batches) -> decode(at, from, batches, batch -> onOffsets(at, batch)));
     }
@@ -299,7 +461,7 @@ final class CutSession {
         if (offsetsPositions.entrySet().stream()
                 .allMatch(each ->
                         each.getValue() >= ends.logs().get(each.getKey()).offset())) {
-            commits.onRead(ends.readAtMs());
+            commits.onRead(ends.readAtMs(), tracker::isWithheld);
         }
     }
 
@@ -318,12 +480,12 @@ final class CutSession {
 
     /** The ends come from ListOffsets, because a new leader's fetch responses can have an outdated high watermark. */
     private CompletableFuture<?> readStates() {
-        return list(scope.states().all(), OffsetQuery.HIGH_WATERMARK).thenCompose(ends -> {
+        return list(members.states().all(), OffsetQuery.HIGH_WATERMARK).thenCompose(ends -> {
             Map<PartitionName, Long> behind = new LinkedHashMap<>(statePositions);
             behind.entrySet()
                     .removeIf(each -> each.getValue() >= ends.get(each.getKey()).offset());
             return sourceLogs
-                    .read(scope.states().topicId(), behind, this::onStates)
+                    .read(members.states().topicId(), behind, this::onStates)
                     .whenComplete((done, failure) -> statePositions.putAll(behind))
                     .thenRun(() -> behind.forEach((at, position) -> {
                         if (position < ends.get(at).offset()) {

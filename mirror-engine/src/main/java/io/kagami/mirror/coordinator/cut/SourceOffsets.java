@@ -1,7 +1,6 @@
 package io.kagami.mirror.coordinator.cut;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.group.GroupPosition;
@@ -19,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
-/** One read of the source's committed offsets that succeeds only if it is complete. A denied group ends it with a {@link Halt}. Used on the mirror's loop only. */
+/** One read of the source's committed offsets that succeeds only if it is complete. It completes with the denied groups. Used on the mirror's loop only. */
 final class SourceOffsets implements SourceGroups.Reader {
     interface Receiver {
         /** @param pending the partitions whose offsets an unfinished commit withholds */
@@ -27,7 +26,7 @@ final class SourceOffsets implements SourceGroups.Reader {
     }
 
     private final Receiver receiver;
-    private final CompletableFuture<Void> result = new CompletableFuture<>();
+    private final CompletableFuture<Set<String>> result = new CompletableFuture<>();
     private final Set<String> denied = new TreeSet<>();
     private String problem;
     private long entries;
@@ -37,7 +36,7 @@ final class SourceOffsets implements SourceGroups.Reader {
     }
 
     /** Reads the listed groups and the named ones, as far as the mirror selects them. */
-    static CompletableFuture<Void> readAll(
+    static CompletableFuture<Set<String>> readAll(
             MirrorContext mirror,
             SourceCluster source,
             Set<String> named,
@@ -48,7 +47,7 @@ final class SourceOffsets implements SourceGroups.Reader {
         return reader.result;
     }
 
-    static CompletableFuture<Void> readNamed(
+    static CompletableFuture<Set<String>> readNamed(
             MirrorContext mirror,
             SourceCluster source,
             Set<String> groups,
@@ -101,14 +100,12 @@ final class SourceOffsets implements SourceGroups.Reader {
 
     @Override
     public void onEnd(Map<String, SourceGroups.Unsupported> unsupported, boolean complete) {
-        if (!denied.isEmpty()) {
-            result.completeExceptionally(new Halt(StatusCode.CUT_GROUPS_DENIED.of(Texts.named(denied, Printable::of))));
-        } else if (entries > CutSession.ENTRIES_MAX) {
+        if (entries > CutSession.ENTRIES_MAX) {
             result.completeExceptionally(new Halt(StatusCode.CUT_TOO_LARGE.of()));
         } else if (problem != null) {
             result.completeExceptionally(new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), problem));
         } else {
-            result.complete(null);
+            result.complete(denied);
         }
     }
 }

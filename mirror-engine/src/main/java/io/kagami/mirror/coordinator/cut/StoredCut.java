@@ -4,23 +4,31 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.coordinator.cut.CutRows.Header;
 import io.kagami.mirror.coordinator.cut.CutRows.TopicCut;
 import io.kagami.mirror.coordinator.cut.core.ProvenCut;
+import io.kagami.mirror.core.Feature;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.cut.TopicStanding;
+import io.kagami.mirror.core.cut.TopicStanding.Place;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.ports.FailoverStore;
 import io.kagami.mirror.ports.FailoverStore.Table;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.ToLongBiFunction;
 import java.util.function.UnaryOperator;
@@ -48,6 +56,9 @@ final class StoredCut {
     private boolean anyStored;
     private Header header;
     private Map<String, TopicCut> topics = Map.of();
+    private Map<String, TopicStanding> standings = Map.of();
+    private CutScope scope = CutRows.scope(null);
+    private Set<Long> producers = Set.of();
     private long checksum;
     private long bytes;
     /** On the monotonic clock. It can be later than the header's time. */
@@ -83,11 +94,19 @@ final class StoredCut {
             LOG.atWarn().addKeyValue("mirror", mirror.name()).log("The stored cut is incomplete and is not used");
             header = null;
         }
-        topics = header == null ? Map.of() : CutRows.topics(rows);
+        decode();
         atMs = header == null
                 ? 0
                 : mirror.executor().elapsedMs() - Math.abs(mirror.executor().nowMs() - header.atMs());
         loaded = true;
+    }
+
+    private void decode() {
+        Map<String, ByteBuffer> valid = header == null ? Map.of() : rows;
+        topics = CutRows.topics(valid);
+        standings = CutRows.standings(valid);
+        scope = CutRows.scope(valid.get(CutRows.SCOPE));
+        producers = CutRows.producers(valid.get(CutRows.PRODUCERS));
     }
 
     private void put(String name, ByteBuffer value) {
@@ -120,16 +139,52 @@ final class StoredCut {
         return Optional.ofNullable(header);
     }
 
-    /** By name. */
+    /** By name, those that are neither new nor outside. */
     Map<String, TopicCut> topics() {
         return topics;
     }
 
-    /** Empty unless the cut covers the partition's topic. */
+    /** Empty if the partition's topic is outside the cut. */
     Optional<PartitionCut> partition(MirrorPartition id) {
-        return Optional.ofNullable(topics.get(id.topic()))
-                .filter(topic -> topic.topicId().equals(id.topicId()))
-                .map(topic -> topic.partition(id.partition()));
+        TopicCut topic = topics.get(id.topic());
+        if (topic == null) {
+            return mirror.cluster()
+                    .topic(id.topic())
+                    .filter(local -> local.topicId().equals(id.topicId()) && isNew(local))
+                    .map(local -> PartitionCut.EMPTY);
+        }
+        return topic.topicId().equals(id.topicId()) ? Optional.of(topic.partition(id.partition())) : Optional.empty();
+    }
+
+    /** Whether the cut lacks the topic, and no kept commit has written or consumed it. */
+    boolean isNew(LocalTopic topic) {
+        return !topics.containsKey(topic.name())
+                && !standings.containsKey(topic.name())
+                && scope.newTopics().contains(topic);
+    }
+
+    TopicStanding standing(LocalTopic topic) {
+        TopicCut cut = topics.get(topic.name());
+        boolean inside = cut != null && cut.topicId().equals(topic.topicId());
+        if (inside && cut.partitions().size() >= topic.partitions()) {
+            return standings.getOrDefault(topic.name(), TopicStanding.PLAIN);
+        }
+        return new TopicStanding(inside || isNew(topic) ? Place.BEHIND : Place.OUTSIDE, isTransactional(topic.name()));
+    }
+
+    /** Whether a transaction was seen to write or consume the topic. A cut from before format version 9 does not say. */
+    boolean isTransactional(String topic) {
+        return standings.getOrDefault(topic, TopicStanding.PLAIN).transactional();
+    }
+
+    /** See {@link CutScope#missed}. */
+    List<String> missedTopics() {
+        return scope.missed();
+    }
+
+    /** The producers whose commits have all had offsets, as far as that is known. */
+    Set<Long> producersWithOffsets() {
+        return producers;
     }
 
     List<GroupOffsets> groups() {
@@ -142,28 +197,52 @@ final class StoredCut {
     }
 
     /**
-     * Completes with whether the cut is stored.
+     * Completes with whether the cut is stored. One without any topic is not.
      *
      * @param whole whether it has all offsets, rather than the changes to the stored cut
      * @param allowed is asked just before the write
      */
     CompletableFuture<Boolean> replace(
-            ProvenCut cut, CutScope scope, String groupFilter, boolean whole, BooleanSupplier allowed) {
+            ProvenCut cut, CutScope of, String groupFilter, boolean whole, BooleanSupplier allowed) {
         return inTurn(() -> {
             if (!allowed.getAsBoolean() || (header == null && !whole)) {
                 return CompletableFuture.completedFuture(false);
             }
             Map<String, ByteBuffer> changes = whole ? deletions() : new TreeMap<>();
-            Map<String, TopicCut> next = new TreeMap<>();
-            for (CutScope.Topic topic : scope.topics()) {
-                TopicCut part = new TopicCut(
-                        topic.topicId(), topic.forwardingIndex(), cut.topics().get(topic.name()));
-                next.put(topic.name(), part);
-                if (whole || !part.equals(topics.get(topic.name()))) {
-                    changes.put(CutRows.topicRow(topic.name()), CutRows.bytes(part));
+            boolean hasStandings = mirror.cluster().supports(Feature.CUT_STANDINGS);
+            Map<String, TopicStanding> places = new HashMap<>(cut.standings());
+            Map<String, TopicCut> next = new LinkedHashMap<>();
+            for (CutScope.Topic topic : of.topics()) {
+                TopicStanding standing = places.getOrDefault(topic.name(), TopicStanding.PLAIN);
+                // An earlier release would take the topic for current, but it reports one that the cut lacks.
+                boolean unsaid = !hasStandings && standing.place() == Place.BEHIND;
+                if (unsaid && standing.transactional()) {
+                    return CompletableFuture.completedFuture(false);
+                } else if (unsaid || standing.place() == Place.OUTSIDE) {
+                    places.put(topic.name(), new TopicStanding(Place.OUTSIDE, standing.transactional()));
+                } else {
+                    next.put(
+                            topic.name(),
+                            new TopicCut(
+                                    topic.topicId(),
+                                    topic.forwardingIndex(),
+                                    cut.topics().get(topic.name())));
                 }
             }
+            if (next.isEmpty()) {
+                return CompletableFuture.completedFuture(false);
+            }
+            compare(whole ? Map.of() : topics, next, CutRows::topicRow, CutRows::bytes, changes);
             cut.offsets().forEach(group -> changes.put(CutRows.groupRow(group), CutRows.bytes(group)));
+            if (hasStandings) {
+                compare(whole ? Map.of() : standings, places, CutRows::standingRow, CutRows::bytes, changes);
+                if (whole || !of.equals(scope)) {
+                    changes.put(CutRows.SCOPE, CutRows.bytes(of));
+                }
+                if (whole || !cut.producersWithOffsets().equals(producers)) {
+                    changes.put(CutRows.PRODUCERS, CutRows.bytes(cut.producersWithOffsets()));
+                }
+            }
             changes.entrySet().removeIf(change -> Objects.equals(change.getValue(), rows.get(change.getKey())));
             if (bytes + growth(changes, StoredCut::bytes) > BYTES_MAX) {
                 throw new Halt(StatusCode.CUT_TOO_LARGE.of());
@@ -177,9 +256,29 @@ final class StoredCut {
                     && Math.abs(wallMs - header.atMs()) < IDLE_MS;
             return (idle ? CompletableFuture.completedFuture(null) : write(stamped, changes)).thenApply(done -> {
                 topics = next;
+                standings = hasStandings ? places : Map.of();
+                scope = hasStandings ? of : CutRows.scope(null);
+                producers = hasStandings ? cut.producersWithOffsets() : Set.of();
                 atMs = cut.atMs();
                 return true;
             });
+        });
+    }
+
+    /** Adds the rows of the topics that differ. */
+    private static <T> void compare(
+            Map<String, T> before,
+            Map<String, T> after,
+            UnaryOperator<String> row,
+            Function<T, ByteBuffer> encoder,
+            Map<String, ByteBuffer> changes) {
+        before.keySet().stream()
+                .filter(topic -> !after.containsKey(topic))
+                .forEach(topic -> changes.put(row.apply(topic), null));
+        after.forEach((topic, value) -> {
+            if (!value.equals(before.get(topic))) {
+                changes.put(row.apply(topic), encoder.apply(value));
+            }
         });
     }
 
@@ -201,7 +300,7 @@ final class StoredCut {
         return inTurn(() -> !anyStored || !allowed.getAsBoolean()
                 ? CompletableFuture.completedFuture(!anyStored)
                 : write(null, deletions()).thenApply(done -> {
-                    topics = Map.of();
+                    decode();
                     return true;
                 }));
     }

@@ -12,6 +12,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 
 /**
  * Lets the sync read the groups that commit, about once a second, while somebody follows the source's {@code __consumer_offsets} without a gap. The records
@@ -92,8 +93,12 @@ public final class CommitTail {
         }
     }
 
-    /** All records that the source had at that time have been passed to {@link #onBatch}. */
-    public void onRead(long atMs) {
+    /**
+     * All records that the source had at that time have been passed to {@link #onBatch}.
+     *
+     * @param hidden whether the principal is not known to be allowed to describe a group
+     */
+    public void onRead(long atMs, Predicate<String> hidden) {
         long nowMs = mirror.executor().elapsedMs();
         if (closed || running || (sinceMs != null && nowMs < dueAtMs)) {
             return;
@@ -106,7 +111,8 @@ public final class CommitTail {
                 topics.add(commit.topic());
             }
         }
-        groups.removeIf(group -> !mirror.config().syncs().groups().matches(group));
+        groups.removeIf(
+                group -> hidden.test(group) || !mirror.config().syncs().groups().matches(group));
         boolean gap = sinceMs == null || entries > ENTRIES_MAX;
         previous = committed;
         committed = new HashSet<>();

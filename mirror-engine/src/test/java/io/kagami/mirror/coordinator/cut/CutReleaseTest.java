@@ -54,9 +54,14 @@ class CutReleaseTest {
         LocalCluster cluster = port(
                 LocalCluster.class,
                 Map.of(
-                        "topic", any -> Optional.of(TOPIC),
-                        "topicsOf", any -> List.of(TOPIC),
-                        "leadership", any -> port(Leadership.class, "released", id -> false)));
+                        "topic",
+                        any -> Optional.of(TOPIC),
+                        "supports",
+                        any -> true,
+                        "topicsOf",
+                        any -> List.of(TOPIC),
+                        "leadership",
+                        any -> port(Leadership.class, "released", id -> false)));
         LocalGroups groups = port(LocalGroups.class, "standings", any -> CompletableFuture.completedFuture(standings));
         MirrorContext mirror = Ports.context(loop, cluster, groups, new MemoryStore());
         stored = new StoredCut(mirror);
@@ -78,8 +83,10 @@ class CutReleaseTest {
                 0,
                 false,
                 Map.of("t", List.of(PartitionCut.EMPTY, PartitionCut.EMPTY)),
-                List.of(new GroupOffsets("g", "t", true, Map.of())));
-        CutScope scope = new CutScope(null, List.of(CutScope.Topic.of(TOPIC)), Set.of(), null, null);
+                List.of(new GroupOffsets("g", "t", true, Map.of())),
+                Map.of(),
+                Set.of());
+        CutScope scope = new CutScope(List.of(CutScope.Topic.of(TOPIC)), NewTopics.NONE, List.of());
         run(stored.replace(cut, scope, "", true, () -> true));
     }
 

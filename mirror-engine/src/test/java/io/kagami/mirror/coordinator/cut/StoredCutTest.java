@@ -10,11 +10,15 @@ import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.ManualLoop;
+import io.kagami.mirror.ports.LocalCluster;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.Uuid;
@@ -26,10 +30,15 @@ class StoredCutTest {
     private static final Uuid ID = new Uuid(1, 2);
     private static final MirrorPartition PARTITION = new MirrorPartition("m", "t", ID, 0);
     private static final CutScope SCOPE =
-            new CutScope(null, List.of(new CutScope.Topic("t", ID, 1, 0)), Set.of(), null, null);
+            new CutScope(List.of(new CutScope.Topic("t", ID, 1, 0)), NewTopics.NONE, List.of());
 
     private final ManualLoop loop = new ManualLoop();
     private final MemoryStore store = new MemoryStore();
+    private final Map<String, LocalTopic> locals = new HashMap<>();
+    private boolean upgraded = true;
+    private final LocalCluster cluster = Ports.port(
+            LocalCluster.class,
+            Map.of("supports", any -> upgraded, "topic", name -> Optional.ofNullable(locals.get((String) name[0]))));
     private final StoredCut stored = loaded();
 
     private <T> T await(CompletableFuture<T> future) {
@@ -39,7 +48,7 @@ class StoredCutTest {
     }
 
     private StoredCut loaded() {
-        StoredCut next = new StoredCut(Ports.context(loop, null, null, store));
+        StoredCut next = new StoredCut(Ports.context(loop, cluster, null, store));
         await(next.settle());
         return next;
     }
@@ -50,7 +59,8 @@ class StoredCutTest {
 
     private ProvenCut cut(long endOffset, GroupOffsets... groups) {
         PartitionCut partition = new PartitionCut(0, endOffset, endOffset, List.of(), List.of(), null);
-        return new ProvenCut(loop.elapsedMs(), false, Map.of("t", List.of(partition)), List.of(groups));
+        return new ProvenCut(
+                loop.elapsedMs(), false, Map.of("t", List.of(partition)), List.of(groups), Map.of(), Set.of());
     }
 
     private boolean replace(boolean whole, long endOffset, GroupOffsets... groups) {

@@ -10,10 +10,14 @@ import java.util.function.Consumer;
  * before. A barrier with {@link SourceEnds#states} is also an anchor, from which {@link MarkerChain} counts.
  */
 final class Barrier {
+    private static final SourceEnds.End UNREAD = new SourceEnds.End(-1, -1);
+
     private final long number;
     private final long readAtMs;
     /** The number of commits that were known before it. */
     private final long commits;
+    /** The first so many of them were complete. */
+    private final long completeCommits;
     /** By the index of the log, as are the next two. */
     private final long[] ends;
 
@@ -26,20 +30,27 @@ final class Barrier {
     Barrier(
             long number,
             long commits,
+            long completeCommits,
             SourceEnds read,
             Collection<TrackedLog> logs,
             Map<CutOffsets.Key, CutOffsets.Write> plainCommits) {
         this.number = number;
         this.readAtMs = read.readAtMs();
         this.commits = commits;
-        this.ends = new long[logs.size()];
-        this.brokers = new int[logs.size()];
-        this.sourceStarts = new long[logs.size()];
+        this.completeCommits = completeCommits;
+        int indexes = 0;
         for (TrackedLog log : logs) {
-            SourceEnds.End end = read.logs().get(log.at());
+            indexes = Math.max(indexes, log.index() + 1);
+        }
+        this.ends = new long[indexes];
+        this.brokers = new int[indexes];
+        this.sourceStarts = new long[indexes];
+        for (TrackedLog log : logs) {
+            SourceEnds.End end = read.logs().getOrDefault(log.at(), UNREAD);
             ends[log.index()] = end.offset();
             brokers[log.index()] = end.broker();
             sourceStarts[log.index()] = log.sourceStart();
+            log.onBarrier(number, end.offset());
         }
         this.states = read.states();
         this.plainCommits = plainCommits;
@@ -58,8 +69,13 @@ final class Barrier {
         return commits;
     }
 
+    long completeCommits() {
+        return completeCommits;
+    }
+
+    /** -1 if it was not read, or the log has joined later. */
     long end(TrackedLog log) {
-        return ends[log.index()];
+        return number < log.firstBarrier() ? -1 : ends[log.index()];
     }
 
     int broker(TrackedLog log) {
@@ -67,7 +83,7 @@ final class Barrier {
     }
 
     long sourceStart(TrackedLog log) {
-        return sourceStarts[log.index()];
+        return number < log.firstBarrier() ? 0 : sourceStarts[log.index()];
     }
 
     /** Null unless it is an anchor. */

@@ -4,6 +4,7 @@ import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 
 /** A transaction for which the source's transaction log has a PrepareCommit record. It is certain once its CompleteCommit follows. */
 final class Commit {
@@ -91,6 +92,24 @@ final class Commit {
     void onMarker() {
         markersMissing--;
         marked = true;
+    }
+
+    void waiveMarker() {
+        markersMissing--;
+    }
+
+    int markersMissing() {
+        return markersMissing;
+    }
+
+    void removePieces(TrackedTopic topic) {
+        pieces.removeIf(piece -> piece.log().topic() == topic);
+        piecesInOrder = 0;
+    }
+
+    /** The offsets that its matched pieces commit. */
+    Stream<CutOffsets.Write> inputs() {
+        return pieces.stream().flatMap(piece -> piece.offsets().stream());
     }
 
     boolean hasAllMarkers() {

@@ -7,21 +7,23 @@ import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The commits of the source's transaction log that the cut has yet to keep, and their {@link MarkerChain}s. */
 final class Commits {
@@ -36,11 +38,14 @@ final class Commits {
 
     private final Map<Key, MarkerChain> chains = new HashMap<>();
     private final Map<Key, MarkerChain> unresolved = new LinkedHashMap<>();
-    /** Until {@link #onEarlierCommitsKept}: the epochs that began in the tail, and where an earlier commit of each transactional ID has ended. */
+    /** Until {@link #onEarlierCommitsKept}, the epochs that began in the tail. */
     private final Set<Producer> fresh = new HashSet<>();
-
+    /** By transactional ID, where a commit has ended that was under way when the tail began. */
     private final Map<String, Long> quietOffsets = new HashMap<>();
-    private final Set<PartitionName> absent = new LinkedHashSet<>();
+    /** The expected partitions that transactions have used, with the commits that list them. */
+    private final Map<PartitionName, List<Commit>> absent = new LinkedHashMap<>();
+
+    private final OffsetProducers producers = new OffsetProducers();
     private long count;
     private long waitingSize;
     private long quietSize;
@@ -61,7 +66,7 @@ final class Commits {
         if (state.step() == InternalRecords.Step.COMPLETE_COMMIT) {
             if (prepared != null) {
                 prepared.onComplete(offset);
-            } else if (!earlierCommitsKept) {
+            } else {
                 quietSize += quietOffsets.put(id, offset + 1) == null ? Entries.of(id) : 0;
             }
             return true;
@@ -81,25 +86,38 @@ final class Commits {
         return true;
     }
 
-    private Key key(Commit commit, PartitionName at) {
+    private static Key key(Commit commit, TrackedLog log) {
         return new Key(
-                new Producer(commit.prepare().producerId(), commit.prepare().epoch()), logs.get(at));
+                new Producer(commit.prepare().producerId(), commit.prepare().epoch()), log);
     }
 
     private void add(Commit commit) {
         waiting.computeIfAbsent(commit.prepare().transactionalId(), id -> new ArrayDeque<>(1))
                 .add(commit);
         waitingSize += commit.size();
+        boolean hasOffsets = false;
         for (PartitionName at : commit.prepare().partitions()) {
-            if (logs.containsKey(at)) {
-                commit.expectMarker();
-                counted |= !commit.prepare().bumped();
-                chains.computeIfAbsent(key(commit, at), key -> new MarkerChain(key.log()))
-                        .add(commit);
+            TrackedLog log = logs.get(at);
+            if (log != null) {
+                hasOffsets |= log.isOffsetsLog();
+                log.topic().transactional = true;
+                if (log.expectsMarkers()) {
+                    commit.expectMarker();
+                    chain(commit, log);
+                }
             } else if (isAbsent(at)) {
                 commit.expectMarker();
+                absent.get(at).add(commit);
             }
         }
+        if (!commit.prepare().partitions().isEmpty()) {
+            producers.onCommit(commit.prepare().producerId(), hasOffsets);
+        }
+    }
+
+    private void chain(Commit commit, TrackedLog log) {
+        counted |= !commit.prepare().bumped();
+        chains.computeIfAbsent(key(commit, log), key -> new MarkerChain(log)).add(commit);
     }
 
     private boolean withdraw(Commit commit) {
@@ -113,26 +131,80 @@ final class Commits {
         }
         waitingSize -= commit.size();
         for (PartitionName at : commit.prepare().partitions()) {
-            if (logs.containsKey(at)) {
-                Key key = key(commit, at);
+            Key key = key(commit, logs.get(at));
+            if (chains.containsKey(key)) {
                 chains.get(key).remove(commit);
                 unresolved.put(key, chains.get(key));
+            } else if (absent.containsKey(at)) {
+                absent.get(at).remove(commit);
             }
         }
         return true;
     }
 
-    /** Whether the partition is going to be mirrored, and is not among the logs. */
+    /** Whether a partition that is not among the logs is going to be mirrored. */
     boolean isAbsent(PartitionName at) {
-        if (!logs.containsKey(at) && expected.test(at)) {
-            absent.add(at);
-        }
-        return absent.contains(at);
+        return absent.computeIfAbsent(at, any -> expected.test(at) ? new ArrayList<>() : null) != null;
     }
 
-    /** The partitions for which {@link #isAbsent} was true. */
+    /** The partitions for which {@link #isAbsent} was true, until they join or are waived. */
     Set<PartitionName> absent() {
-        return absent;
+        return absent.keySet();
+    }
+
+    /** The commits that have waited for the log now wait for its markers. */
+    void onNewLog(TrackedLog log) {
+        List<Commit> listing = absent.remove(log.at());
+        if (listing != null) {
+            log.topic().transactional = true;
+            listing.forEach(commit -> chain(commit, log));
+        }
+    }
+
+    /** No commit waits for the topic's absent partitions any more. Returns whether it had any. */
+    boolean waiveAbsent(String topic) {
+        List<PartitionName> partitions =
+                absent.keySet().stream().filter(at -> at.topic().equals(topic)).toList();
+        partitions.forEach(at -> absent.remove(at).forEach(Commit::waiveMarker));
+        return !partitions.isEmpty();
+    }
+
+    /** No known commit waits for a marker in these logs any more. Their pieces without a commit count as kept. */
+    void waive(Predicate<TrackedLog> which) {
+        for (Key key :
+                chains.keySet().stream().filter(each -> which.test(each.log())).toList()) {
+            chains.remove(key).waive(key.log()::keep);
+            unresolved.remove(key);
+        }
+    }
+
+    /** No commit waits for the topic any more. */
+    void onLeft(TrackedTopic topic) {
+        topic.transactional |= waiveAbsent(topic.name);
+        waive(log -> log.topic() == topic);
+        all().forEach(commit -> commit.removePieces(topic));
+    }
+
+    /** Reports each marker for which a commit waits. */
+    void forEachMissing(BiConsumer<Commit, PartitionName> receiver) {
+        chains.forEach((key, chain) -> chain.commits()
+                .forEach(commit -> receiver.accept(commit, key.log().at())));
+        absent.forEach((at, listing) -> listing.forEach(commit -> receiver.accept(commit, at)));
+    }
+
+    /** The logs that are scanned up to the barrier, and lack the marker of a commit that was complete before it. */
+    List<TrackedLog> lackingMarkers(Barrier barrier) {
+        List<TrackedLog> lacking = new ArrayList<>();
+        chains.forEach((key, chain) -> {
+            long end = barrier.end(key.log());
+            if (chain.unresolvedMarkers() == 0
+                    && end >= 0
+                    && key.log().scannedOffset() >= end
+                    && chain.commits().stream().anyMatch(commit -> commit.number() < barrier.completeCommits())) {
+                lacking.add(key.log());
+            }
+        });
+        return lacking;
     }
 
     /** @param piece null if the COMMIT marker ends no records */
@@ -143,38 +215,50 @@ final class Commits {
         unresolved.put(key, chain);
     }
 
-    /** Returns a contradiction, if there is one. See {@link MarkerChain#resolve}. */
-    Optional<Notice> resolve(List<Barrier> anchors, boolean commitsKnown, Consumer<TrackedPiece> unmatched) {
+    /** Returns the contradictions. See {@link MarkerChain#resolve}. */
+    Map<TrackedLog, Notice> resolve(List<Barrier> anchors, boolean commitsKnown, Consumer<TrackedPiece> unmatched) {
+        Map<TrackedLog, Notice> mismatches = new LinkedHashMap<>();
         for (Iterator<Map.Entry<Key, MarkerChain>> all = unresolved.entrySet().iterator(); all.hasNext(); ) {
             Map.Entry<Key, MarkerChain> each = all.next();
             Key key = each.getKey();
             MarkerChain chain = each.getValue();
             boolean bumped = !chain.commits().isEmpty()
                     && chain.commits().get(0).prepare().bumped();
-            boolean fromStart = earlierCommitsKept || fresh.contains(key.producer());
+            boolean fromStart = isCountedFromStart(key);
             if (!chain.resolve(anchors, commitsKnown, fromStart, unmatched)) {
-                return Optional.of(
+                mismatches.put(
+                        key.log(),
                         StatusCode.CUT_MISMATCH.of("producer " + key.producer().id() + " in " + key.log()));
-            }
-            if (chain.unresolvedMarkers() == 0) {
+            } else if (chain.unresolvedMarkers() == 0) {
                 all.remove();
                 if (chain.commits().isEmpty() && (fromStart || bumped || !chain.hasStart())) {
                     chains.remove(key);
                 }
             }
         }
-        return Optional.empty();
+        return mismatches;
+    }
+
+    private boolean isCountedFromStart(Key key) {
+        return !key.log().hasWaivedMarkers()
+                && (earlierCommitsKept
+                        || key.log().origin() != TrackedLog.Origin.FOUNDING
+                        || fresh.contains(key.producer()));
     }
 
     /** Every commit that was prepared before the tail began is kept, so each later marker with records has its commit in the tail. */
     void onEarlierCommitsKept() {
-        if (!earlierCommitsKept) {
-            earlierCommitsKept = true;
-            fresh.clear();
-            quietOffsets.clear();
-            quietSize = 0;
-            chains.values().removeIf(chain -> chain.commits().isEmpty() && chain.unresolvedMarkers() == 0);
-        }
+        earlierCommitsKept = true;
+        fresh.clear();
+        removeIdleChains();
+    }
+
+    /** Removes those that were needed only for the start of their count. */
+    void removeIdleChains() {
+        chains.entrySet()
+                .removeIf(each -> each.getValue().commits().isEmpty()
+                        && !unresolved.containsKey(each.getKey())
+                        && isCountedFromStart(each.getKey()));
     }
 
     /** Offers each transactional ID's commits in order, until none is taken any more. */
@@ -189,6 +273,33 @@ final class Commits {
             }
         }
         waiting.values().removeIf(Deque::isEmpty);
+    }
+
+    /** Each transactional ID's waiting commits, in order. */
+    Collection<Deque<Commit>> queues() {
+        return waiting.values();
+    }
+
+    private Stream<Commit> all() {
+        return waiting.values().stream().flatMap(Deque::stream);
+    }
+
+    /** The number of the first waiting commit that matches, or else that of the next commit. */
+    long first(Predicate<Commit> test) {
+        long first = count;
+        for (Deque<Commit> queue : waiting.values()) {
+            for (Commit commit : queue) {
+                if (test.test(commit)) {
+                    first = Math.min(first, commit.number());
+                    break;
+                }
+            }
+        }
+        return first;
+    }
+
+    Set<Long> producersWithOffsets() {
+        return producers.ids();
     }
 
     /** The first waiting commit of each transactional ID, oldest first. */

@@ -14,6 +14,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.ToIntFunction;
+import java.util.stream.Stream;
 
 /** The committed offsets of the source's groups as of the cut. Each group's records in {@code __consumer_offsets} count as a log of their own. */
 final class CutOffsets {
@@ -52,6 +54,7 @@ final class CutOffsets {
      */
     private final Set<Key> pending = new HashSet<>();
 
+    private final GroupAccess access = new GroupAccess();
     private Map<Key, Write> plain = new HashMap<>();
     /** The {@link Entries} of the rows, the undecided pieces, the plain commits and the fetched groups. */
     private long size;
@@ -81,19 +84,80 @@ final class CutOffsets {
         withheld.stream().map(at -> new Key(group, at)).filter(stored).forEach(pending::add);
     }
 
-    /** Takes only the offsets that were pending, and returns whether there were any. They can be later than the cut. */
-    boolean onRefetched(String group, Map<PartitionName, GroupPosition> offsets, Set<PartitionName> withheld) {
+    /** Takes only the offsets that were pending, and returns their partitions. They can be later than the cut. */
+    List<PartitionName> onRefetched(
+            String group, Map<PartitionName, GroupPosition> offsets, Set<PartitionName> withheld) {
         onVisible(group);
         List<Key> settled = pending.stream()
                 .filter(key -> key.group().equals(group) && !withheld.contains(key.at()))
                 .toList();
         settled.forEach(key -> apply(new Write(key, offsets.get(key.at()), -1)));
-        return !settled.isEmpty();
+        return settled.stream().map(Key::at).toList();
+    }
+
+    /** Offsets that may have been hidden before. They count as plain commits, where the tail has shown none. */
+    void onFound(String group, Map<PartitionName, GroupPosition> offsets) {
+        offsets.forEach((at, value) -> {
+            if (!plain.containsKey(new Key(group, at))) {
+                onPlain(new Write(new Key(group, at), value, -1));
+            }
+        });
+    }
+
+    GroupAccess access() {
+        return access;
+    }
+
+    void onHidden(Set<String> groups) {
+        groups.forEach(group -> access.onChecked(group, false));
+        remove(row -> groups.contains(row.group()));
+    }
+
+    void removeTopic(String topic) {
+        remove(row -> row.topic().equals(topic));
+    }
+
+    private void remove(Predicate<Row> which) {
+        touch(which);
+        rows.keySet().stream()
+                .filter(which)
+                .toList()
+                .forEach(row -> size -= sizeOf(rows.remove(row).values()));
+        transactional.removeIf(which);
+    }
+
+    /** The cut has gained or lost partitions of these topics. */
+    void onScopeChanged(Set<String> topics) {
+        touch(row -> topics.contains(row.topic()));
+    }
+
+    private void touch(Predicate<Row> which) {
+        Stream.concat(rows.keySet().stream(), transactional.stream())
+                .filter(which)
+                .forEach(this::onChanged);
+    }
+
+    void dropPending(String topic) {
+        pending.removeIf(key -> key.at().topic().equals(topic));
+    }
+
+    /** Whether the cut knows all earlier offsets in these partitions. */
+    boolean isComplete(Predicate<PartitionName> partitions) {
+        return unfetched.isEmpty() && pending.stream().map(Key::at).noneMatch(partitions);
+    }
+
+    /** 0 if the group has none. */
+    long offset(Key key) {
+        Write kept = rows.getOrDefault(new Row(key.group(), key.at().topic()), Map.of())
+                .get(key.at().partition());
+        return kept == null ? 0 : kept.value().offset();
     }
 
     private void onVisible(String group) {
         size += fetched.add(group) ? Entries.of(group) : 0;
         unfetched.remove(group);
+        access.onChecked(group, true);
+        access.forget(group);
     }
 
     /** The groups that may have offsets of which the cut does not know. */
@@ -103,8 +167,24 @@ final class CutOffsets {
         return groups;
     }
 
+    private boolean mayStore(Write write) {
+        String group = write.key().group();
+        return stored.test(write.key())
+                && (write.logOffset() < 0
+                        || write.value() == null
+                        || fetched.contains(group)
+                        || access.onCommit(group));
+    }
+
+    /** A plain commit's barrier is admitted. A fetched offset of a transactional group may be that of a commit that is never kept. */
+    void onAdmitted(Write write) {
+        if (mayStore(write) && (write.logOffset() >= 0 || !transactional.contains(rowOf(write)))) {
+            apply(write);
+        }
+    }
+
     void onPlain(Write write) {
-        if (stored.test(write.key())) {
+        if (mayStore(write)) {
             size += write.size() - sizeOf(plain.put(write.key(), write));
         }
     }
@@ -170,7 +250,7 @@ final class CutOffsets {
         return new Row(write.key().group(), write.key().at().topic());
     }
 
-    void apply(Write write) {
+    private void apply(Write write) {
         if (!stored.test(write.key())) {
             return;
         }
@@ -193,6 +273,7 @@ final class CutOffsets {
         if (offsets.isEmpty()) {
             rows.remove(row);
             transactional.remove(row);
+            access.forget(row.group());
         }
     }
 
@@ -203,25 +284,38 @@ final class CutOffsets {
                 .anyMatch(test);
     }
 
-    /** The rows that have changed since the last call, or all. A deleted row has no offsets, and is not transactional. */
-    List<GroupOffsets> take(boolean all) {
+    /**
+     * The rows that have changed since the last call, or all. A deleted row has no offsets, and is not transactional.
+     *
+     * @param partitions the number that the cut has of a topic
+     */
+    List<GroupOffsets> take(boolean all, ToIntFunction<String> partitions) {
         if (all) {
-            changed.addAll(rows.keySet());
-            changed.addAll(transactional);
+            touch(row -> true);
         }
-        List<GroupOffsets> taken = new ArrayList<>();
-        for (Row row : changed) {
-            Map<Integer, GroupPosition> offsets = new TreeMap<>();
-            rows.getOrDefault(row, Map.of()).forEach((partition, write) -> offsets.put(partition, write.value()));
-            taken.add(new GroupOffsets(row.group(), row.topic(), transactional.contains(row), offsets));
-        }
+        List<Row> due = List.copyOf(changed);
         changed.clear();
         changedSize = 0;
+        List<GroupOffsets> taken = new ArrayList<>();
+        for (Row row : due) {
+            if (access.unchecked().contains(row.group())) {
+                onChanged(row);
+                continue;
+            }
+            int count = partitions.applyAsInt(row.topic());
+            Map<Integer, GroupPosition> offsets = new TreeMap<>();
+            rows.getOrDefault(row, Map.of()).forEach((partition, write) -> {
+                if (partition < count) {
+                    offsets.put(partition, write.value());
+                }
+            });
+            taken.add(new GroupOffsets(row.group(), row.topic(), count > 0 && transactional.contains(row), offsets));
+        }
         return taken;
     }
 
     /** The {@link Entries} in memory. While no cut is taken, the changed rows include all that have been deleted. */
     long size() {
-        return Math.max(size, changedSize) + pending.size();
+        return Math.max(size, changedSize) + pending.size() + access.size();
     }
 }

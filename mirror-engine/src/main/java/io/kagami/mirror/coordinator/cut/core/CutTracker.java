@@ -10,40 +10,39 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
-import java.util.function.Function;
+import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Decides which of the source's commits a failover keeps. Its state is never stored: after any doubt, another tracker begins in mid-stream.
+ * Decides which of the source's commits a failover keeps. Its state is never stored: after a failure, another tracker begins in mid-stream.
  *
  * <p>The caller reads the last stable offsets of all logs, then the ends of the transaction log, and then the groups' offsets. It follows each from
  * there, in rounds of {@link #onEnds}, the logs, the transaction log and {@link #advance}.
  *
- * <p>A piece whose commit is unknown counts as kept, and records that compaction has removed count as replaced. No cut is proven until every log is
- * stable up to a <em>floor</em>: a barrier that was read after the last such assumption. All that was assumed, and all that it depends on, then lies
- * below the cut.
+ * <p>What precedes the start counts as kept. No cut is proven until the logs of the start are stable up to the <em>floor</em>, a barrier that was read
+ * after their first scans. All that was assumed, and all that it depends on, then lies below the cut. A later assumption is a {@link Doubt} about one
+ * log, which waits for no open transaction elsewhere.
  */
 public final class CutTracker {
     private static final int BARRIERS_MAX = 64;
     /** Above this, barriers are merged, which leaves one commit for each offset. */
     private static final int PLAIN_COMMITS_MAX = 20_000;
 
-    private final Map<PartitionName, TrackedLog> logs = new LinkedHashMap<>();
-    /** By topic and partition. */
-    private final Map<String, List<TrackedLog>> mirrored = new HashMap<>();
-
+    private final TrackedTopics topics;
+    private final Map<PartitionName, TrackedLog> logs;
+    private final Map<TrackedLog, Doubt> doubts;
     private final Commits commits;
     private final CutOffsets offsets;
     /** Oldest first. The first may be {@link #admitted}, which stays as an anchor. */
@@ -58,22 +57,26 @@ public final class CutTracker {
     private Barrier admitted;
     /** Null while the next barrier is to become the floor. */
     private Barrier floor;
-    /** The barrier before the floor, or null. A commit with a marker below it was decided before the floor was read. */
-    private Barrier witness;
+
+    private boolean aboveFloor;
+    private Stranded stranded;
 
     /**
      * @param partitions the mirror's, each topic's in order, and those of {@code __consumer_offsets}
-     * @param expected whether another partition is going to be mirrored
+     * @param expected whether another topic is going to be mirrored
      * @param selected whether a group's offsets are synced
      */
-    public CutTracker(List<PartitionName> partitions, Predicate<PartitionName> expected, Predicate<String> selected) {
-        partitions.forEach(at -> logs.put(at, new TrackedLog(at, logs.size())));
-        logs.values().stream().filter(log -> !log.isOffsetsLog()).forEach(log -> mirrored.computeIfAbsent(
-                        log.at().topic(), topic -> new ArrayList<>())
-                .add(log));
-        this.commits = new Commits(logs, expected);
-        this.offsets = new CutOffsets(
-                key -> logs.containsKey(key.at()) && !logs.get(key.at()).isOffsetsLog() && selected.test(key.group()));
+    public CutTracker(List<PartitionName> partitions, Predicate<String> expected, Predicate<String> selected) {
+        this.topics = new TrackedTopics(partitions, expected, selected);
+        this.logs = topics.logs();
+        this.doubts = topics.doubts();
+        this.commits = topics.commits();
+        this.offsets = topics.offsets();
+        this.stranded = new Stranded(topics);
+    }
+
+    public TrackedTopics topics() {
+        return topics;
     }
 
     /**
@@ -87,7 +90,38 @@ public final class CutTracker {
 
     /** They count as plain commits. */
     public void onShareOffsets(String group, Map<PartitionName, GroupPosition> read) {
-        read.forEach((at, value) -> offsets.onPlain(new CutOffsets.Write(new CutOffsets.Key(group, at), value, -1)));
+        read.forEach((at, value) -> onPlain(new CutOffsets.Write(new CutOffsets.Key(group, at), value, -1)));
+    }
+
+    /** The source deletes a topic's offsets with it, and later ones are those of another topic. */
+    private void onPlain(CutOffsets.Write write) {
+        if (!topics.isGone(write.key().at())) {
+            offsets.onPlain(write);
+        }
+    }
+
+    /** The groups that have committed without a transaction, and are left out until {@link #onVisible}. */
+    public Set<String> uncheckedGroups() {
+        return new TreeSet<>(offsets.access().unchecked());
+    }
+
+    public void onVisible(String group, Map<PartitionName, GroupPosition> committed) {
+        offsets.access().onChecked(group, true);
+        offsets.onFound(group, committed);
+    }
+
+    /** The principal may not describe these groups. Their commits are ignored until {@link #expireHiddenGroups}. */
+    public void onHidden(Set<String> groups) {
+        offsets.onHidden(groups);
+    }
+
+    public void expireHiddenGroups() {
+        offsets.access().expire();
+    }
+
+    /** Whether the group is hidden or unchecked. */
+    public boolean isWithheld(String group) {
+        return offsets.access().isWithheld(group);
     }
 
     /** The groups for {@link #onRefetched}: those with pending offsets, and transactional ones that may have been hidden from {@link #onFetched}. */
@@ -96,27 +130,59 @@ public final class CutTracker {
     }
 
     public void onRefetched(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending) {
-        if (offsets.onRefetched(group, committed, pending)) {
-            floor = null;
+        for (PartitionName at : offsets.onRefetched(group, committed, pending)) {
+            if (logs.get(at).topic().isInside()) {
+                resetFloor();
+            } else {
+                topics.doubt(logs.get(at)).renew();
+            }
         }
     }
 
-    /** The ends must have been requested after all earlier input. Returns why this tracker cannot continue, if it cannot. */
-    public Optional<Notice> onEnds(SourceEnds ends) {
+    private void resetFloor() {
+        floor = null;
+        aboveFloor = false;
+    }
+
+    /** The logs whose offsets on the source denote other records than the copied ones, after an unclean election or a re-creation. */
+    private List<TrackedLog> shortened(SourceEnds ends) {
+        List<TrackedLog> found = new ArrayList<>();
         for (TrackedLog log : logs.values()) {
-            // After an unclean election or a re-creation, the source's offsets denote other records than the copied
-            // ones.
-            if (ends.logs().get(log.at()).offset() < log.scannedOffset()) {
+            SourceEnds.End end = ends.logs().get(log.at());
+            if (end != null && end.offset() < log.scannedOffset()) {
+                found.add(log);
+            }
+        }
+        return found;
+    }
+
+    /**
+     * The ends must have been requested after all earlier input, and must lack the topics that are gone. If a log has become shorter, they are not
+     * taken, and the cause is returned. The tracker can then continue only if that topic turns out to be gone.
+     */
+    public Optional<Notice> onEnds(SourceEnds ends) {
+        for (TrackedLog log : shortened(ends)) {
+            if (log.isAwaited()) {
                 return Optional.of(StatusCode.CUT_LOG_TRUNCATED.of(log + " on the source"));
             }
+            topics.leave(log.topic());
         }
         // A plain commit waits for the transactions before it, so they must be known.
         Barrier barrier = new Barrier(
-                ++lastBarrier, commits.count(), ends, logs.values(), caughtUp ? offsets.takePlain() : new HashMap<>());
+                ++lastBarrier,
+                commits.count(),
+                commits.first(commit -> !commit.isComplete()),
+                ends,
+                logs.values(),
+                caughtUp ? offsets.takePlain() : new HashMap<>());
         if (floor == null) {
             floor = barrier;
-            witness = barriers.isEmpty() ? null : barriers.get(barriers.size() - 1);
         }
+        doubts.forEach((log, doubt) -> {
+            if (barrier.end(log) >= 0 && doubt.offer(barrier)) {
+                log.onFloor(barrier);
+            }
+        });
         barriers.add(barrier);
         while (barriers.size() > BARRIERS_MAX || (barriers.size() > 3 && plainCommits() > PLAIN_COMMITS_MAX)) {
             int densest = IntStream.range(1, barriers.size() - 1)
@@ -139,16 +205,23 @@ public final class CutTracker {
     public Optional<Notice> onScan(PartitionName at, LogScan scan) {
         TrackedLog log = logs.get(at);
 
-        if (!log.onTruncations(scan.truncations())) {
-            return Optional.of(StatusCode.CUT_LOG_TRUNCATED.of(log));
+        if (log.topic().isOutside()) {
+            log.onScanned(scan.endOffset());
+            return Optional.empty();
         }
-        if (scan.skipped()) {
-            return Optional.of(StatusCode.CUT_RECORDS_MISSED.of(log));
+        if (!log.onTruncations(scan.truncations())) {
+            return giveUp(log, StatusCode.CUT_LOG_TRUNCATED.of(log));
         }
         if (scan.endOffset() >= 0) {
+            boolean empty = log.origin() == TrackedLog.Origin.NEW && log.scannedOffset() == 0;
+            if (scan.skipped() && !empty && scan.startOffset() > log.end()) {
+                return giveUp(log, StatusCode.CUT_RECORDS_MISSED.of(log));
+            }
             // What was copied before the first scan may have been compacted, by records that are not copied yet.
-            if (scan.sparse() || log.scannedOffset() < 0) {
-                floor = null;
+            if (log.scannedOffset() < 0 && log.topic().isInside()) {
+                resetFloor();
+            } else if (log.scannedOffset() < 0 || scan.sparse() || scan.skipped()) {
+                onMissingRecords(log, scan, empty);
             }
             scan.pieces().forEach(piece -> onPiece(log, piece, List.of()));
             log.onScanned(scan.endOffset());
@@ -156,6 +229,30 @@ public final class CutTracker {
             log.onSourceStart(scan.sourceStartOffset());
         }
         return Optional.empty();
+    }
+
+    /** A topic for which the others do not wait must not end their tracker either. */
+    private Optional<Notice> giveUp(TrackedLog log, Notice cause) {
+        if (log.isAwaited()) {
+            return Optional.of(cause);
+        }
+        topics.leave(log.topic());
+        return Optional.empty();
+    }
+
+    private void onMissingRecords(TrackedLog log, LogScan scan, boolean empty) {
+        if (log.topic().isInside() && !doubts.containsKey(log)) {
+            if (empty) {
+                log.freezeEmpty(scan.startOffset());
+            } else {
+                log.freeze();
+            }
+        }
+        topics.doubt(log).renew();
+        if (scan.skipped()) {
+            log.waive();
+            commits.waive(log::equals);
+        }
     }
 
     /**
@@ -168,14 +265,27 @@ public final class CutTracker {
         List<CutOffsets.Write> writes = new ArrayList<>(records.size());
         records.forEach((offset, record) -> writes.add(CutOffsets.Write.of(record, offset)));
         if (piece == null) {
-            writes.forEach(offsets::onPlain);
+            writes.forEach(this::onPlain);
         } else {
+            writes.forEach(this::onInput);
             onPiece(logs.get(at), piece, writes);
         }
         logs.get(at).onScanned(endOffset);
     }
 
+    private void onInput(CutOffsets.Write input) {
+        TrackedTopic topic = topics.get(input.key().at().topic());
+        if (topic != null) {
+            topic.transactional = true;
+            // The offset may be one of another topic with the same name.
+            if (topic.copying == Copying.GONE && topic.isInside()) {
+                topics.leave(topic);
+            }
+        }
+    }
+
     private void onPiece(TrackedLog log, Piece piece, List<CutOffsets.Write> writes) {
+        log.topic().transactional = true;
         if (piece.hasRecords()) {
             offsets.onRecords(log.onRecords(piece), writes);
         }
@@ -211,20 +321,116 @@ public final class CutTracker {
         List<Barrier> known = barriers.stream()
                 .filter(barrier -> barrier.number() <= knownBarrier)
                 .toList();
-        Optional<Notice> mismatch = commits.resolve(known, commitsKnown, this::assume);
-        if (mismatch.isEmpty()) {
-            commits.keep(this::tryToKeep);
-            admit(known);
-            if (isAboveFloor()) {
-                commits.onEarlierCommitsKept();
+        Map<TrackedLog, Notice> mismatches = commits.resolve(known, commitsKnown, this::assume);
+        for (Map.Entry<TrackedLog, Notice> mismatch : mismatches.entrySet()) {
+            if (mismatch.getKey().origin() == TrackedLog.Origin.FOUNDING) {
+                return Optional.of(mismatch.getValue());
             }
         }
-        return mismatch;
+        leave(mismatches.keySet().stream());
+        if (commitsKnown) {
+            doubts.values().forEach(doubt -> doubt.onCommitsKnown(commits.count()));
+        }
+        Barrier last = known.isEmpty() ? null : known.get(known.size() - 1);
+        leave(unprovable(last));
+        thaw();
+        keepCommits(last);
+        admit(known);
+        if (!aboveFloor && isAdmitted(floor) && logs.values().stream().noneMatch(this::isBelowFloor)) {
+            aboveFloor = true;
+            commits.onEarlierCommitsKept();
+        }
+        settleDoubts();
+        topics.finishEntering();
+        return Optional.empty();
     }
 
+    private void leave(Stream<TrackedLog> some) {
+        some.map(TrackedLog::topic).distinct().toList().forEach(topics::leave);
+    }
+
+    /** The logs for which the cut would wait in vain. */
+    private Stream<TrackedLog> unprovable(Barrier last) {
+        List<TrackedLog> found = new ArrayList<>();
+        if (last != null) {
+            // The commit has listed an earlier topic of the same name.
+            commits.lackingMarkers(last).stream()
+                    .filter(log -> log.origin() == TrackedLog.Origin.NEW)
+                    .forEach(found::add);
+        }
+        doubts.forEach((log, doubt) -> {
+            if (log.topic().copying.hasEnded()) {
+                found.add(log);
+            }
+            doubt.inputs().stream()
+                    .filter(stranded::isLost)
+                    .forEach(input -> found.addAll(topics.get(input.key().at().topic()).logs));
+        });
+        if (!aboveFloor && floor != null) {
+            logs.values().stream()
+                    .filter(log -> !log.isAwaited() && isBelowFloor(log))
+                    .filter(log -> log.topic().copying.hasEnded() || !log.topic().transactional || floor.end(log) < 0)
+                    .forEach(found::add);
+        }
+        return found.stream();
+    }
+
+    private void keepCommits(Barrier last) {
+        List<TrackedTopic> costly;
+        do {
+            commits.keep(this::tryToKeep);
+            stranded = new Stranded(topics);
+            costly = stranded.review(last, aboveFloor);
+            costly.forEach(topics::leave);
+        } while (!costly.isEmpty());
+    }
+
+    /** No cut is proven between a log's thaw and the end of its doubt, so the log stays frozen until all that this needs has been copied. */
+    private void thaw() {
+        if (doubts.isEmpty()) {
+            return;
+        }
+        long whole =
+                commits.first(commit -> stranded.isAwaited(commit) && !(commit.isComplete() && commit.hasAllMarkers()));
+        Map<Barrier, Boolean> copied = new HashMap<>();
+        doubts.forEach((log, doubt) -> {
+            Barrier target = doubt.floor();
+            if (target != null
+                    && target.number() <= knownBarrier
+                    && target.commits() <= whole
+                    && log.scannedOffset() >= target.end(log)
+                    && copied.computeIfAbsent(target, any -> lagging(target).isEmpty())) {
+                log.thaw();
+            }
+        });
+    }
+
+    private void settleDoubts() {
+        long kept = commits.first(stranded::isAwaited);
+        List<TrackedLog> settled = doubts.keySet().stream()
+                .filter(log -> isSettled(log, doubts.get(log), kept))
+                .toList();
+        settled.forEach(doubts::remove);
+        settled.forEach(TrackedLog::onFloorPassed);
+        if (!settled.isEmpty()) {
+            commits.removeIdleChains();
+        }
+    }
+
+    /** An open piece of an entering topic may be that of a commit from before the tail. */
+    private boolean isSettled(TrackedLog log, Doubt doubt, long kept) {
+        return isAdmitted(doubt.floor())
+                && !log.isFrozen()
+                && doubt.commits() <= kept
+                && (log.topic().isInside() ? log.end() : log.stable())
+                        >= doubt.floor().end(log)
+                && doubt.inputs().stream().allMatch(this::isStable);
+    }
+
+    /** A piece that is not ambiguous is that of a commit before the tail, or of a waived one. A floor covers those already. */
     private void assume(TrackedPiece piece) {
-        if (witness == null || piece.markerOffset() >= witness.end(piece.log())) {
-            floor = null;
+        if (piece.isAmbiguous()) {
+            topics.doubt(piece.log()).onAssumed(piece, commits.count());
         }
         keep(piece);
     }
@@ -235,11 +441,20 @@ public final class CutTracker {
     }
 
     private boolean tryToKeep(Commit commit) {
-        boolean keeps = commit.isComplete() && isWhole(commit) && isInOrder(commit) && hasInput(commit);
+        boolean keeps = commit.isComplete()
+                && isWhole(commit)
+                && isInOrder(commit)
+                && hasInput(commit)
+                && !listsFrozenLog(commit);
         if (keeps) {
             commit.pieces().forEach(this::keep);
         }
         return keeps;
+    }
+
+    private boolean listsFrozenLog(Commit commit) {
+        return !doubts.isEmpty()
+                && commit.prepare().partitions().stream().map(logs::get).anyMatch(log -> log != null && log.isFrozen());
     }
 
     /** Rule 1: every mirrored partition that the commit lists has its marker, and so all its records. */
@@ -281,33 +496,49 @@ public final class CutTracker {
         return input.value() == null
                 || (log == null
                         ? !commits.isAbsent(input.key().at())
-                        : input.value().offset() <= log.stable());
+                        : log.topic().isOutside()
+                                || (!log.isFrozen() && input.value().offset() <= log.stable()));
     }
 
     private void admit(List<Barrier> known) {
-        long firstWaiting =
-                commits.next().stream().findFirst().map(Commit::number).orElse(Long.MAX_VALUE);
+        long kept = commits.first(stranded::isAwaited);
         for (Barrier barrier : known) {
-            if (barrier.commits() > firstWaiting
-                    || !logs.values().stream().allMatch(log -> log.end() >= barrier.end(log))) {
+            if (isAdmitted(barrier)) {
+                continue;
+            }
+            if (barrier.commits() > kept
+                    || logs.values().stream()
+                            .anyMatch(log -> stranded.end(log) < barrier.end(log) && log.isAwaited())) {
                 break;
             }
-            barrier.admit(offsets::apply);
+            barrier.admit(write -> {
+                if (write.value() != null || !topics.isGone(write.key().at())) {
+                    offsets.onAdmitted(write);
+                }
+            });
             admitted = barrier;
         }
         barriers.removeIf(barrier -> admitted != null && barrier.number() < admitted.number());
     }
 
-    /** Whether the cut includes the last barrier. */
-    public boolean isCurrent() {
-        return isAboveFloor() && admitted.number() == lastBarrier;
+    /** False for null. */
+    private boolean isAdmitted(Barrier barrier) {
+        return barrier != null && admitted != null && admitted.number() >= barrier.number();
     }
 
-    private boolean isAboveFloor() {
-        return floor != null
-                && admitted != null
-                && admitted.number() >= floor.number()
-                && logs.values().stream().allMatch(log -> log.stable() >= floor.end(log));
+    /** Whether the cut includes the last barrier. */
+    public boolean isCurrent() {
+        return isProven() && admitted.number() == lastBarrier;
+    }
+
+    private boolean isBelowFloor(TrackedLog log) {
+        return log.origin() == TrackedLog.Origin.FOUNDING && (floor.end(log) < 0 || log.stable() < floor.end(log));
+    }
+
+    private boolean isProven() {
+        return aboveFloor
+                && doubts.keySet().stream()
+                        .allMatch(log -> log.isFrozen() || !log.topic().isInside());
     }
 
     /** Whether the log start offset has passed a group's input, which the group may have consumed in a commit that is not kept yet. */
@@ -315,7 +546,10 @@ public final class CutTracker {
         return logs.values().stream().anyMatch(log -> log.startBarrier() >= admitted.number())
                 && offsets.anyTransactional(input -> {
                     TrackedLog log = logs.get(input.key().at());
-                    return input.value().offset() < log.startOffset() && log.startBarrier() >= admitted.number();
+                    return log != null
+                            && log.topic().isInside()
+                            && input.value().offset() < log.startOffset()
+                            && log.startBarrier() >= admitted.number();
                 });
     }
 
@@ -325,23 +559,15 @@ public final class CutTracker {
      * @param whole whether it must have all offsets, because the previous one was not stored
      */
     public Optional<ProvenCut> takeCut(boolean whole) {
-        if (!isAboveFloor() || !offsets.unfetched().isEmpty() || mayLackInput()) {
-            return Optional.empty();
-        }
-        return Optional.of(
-                new ProvenCut(admitted.readAtMs(), commits.isCounted(), byTopic(TrackedLog::cut), offsets.take(whole)));
+        return isProven() && offsets.isComplete(at -> logs.get(at).topic().isInside()) && !mayLackInput()
+                ? Optional.of(topics.takeCut(admitted, whole))
+                : Optional.empty();
     }
 
-    /** By topic and partition, the source's log start offsets at the time of the cut. */
-    public Map<String, List<Long>> sourceStarts() {
-        return byTopic(log -> admitted == null ? 0 : admitted.sourceStart(log));
-    }
-
-    private <T> Map<String, List<T>> byTopic(Function<TrackedLog, T> value) {
-        Map<String, List<T>> topics = new TreeMap<>();
-        mirrored.forEach((topic, partitions) ->
-                topics.put(topic, partitions.stream().map(value).toList()));
-        return topics;
+    /** The source's log start offsets at the time of the present cut, or 0 where they are unknown. */
+    public ToLongFunction<PartitionName> sourceStarts() {
+        Barrier barrier = admitted;
+        return at -> barrier == null || !logs.containsKey(at) ? 0 : barrier.sourceStart(logs.get(at));
     }
 
     /** Whether it has seen transaction version 1, and so needs {@link SourceEnds#states}. */
@@ -351,25 +577,33 @@ public final class CutTracker {
 
     /** The partitions that transactions have used, and that are going to be mirrored. */
     public Set<PartitionName> absentPartitions() {
-        return Collections.unmodifiableSet(commits.absent());
+        return commits.absent().stream()
+                .filter(at -> topics.get(at.topic()) == null
+                        || !topics.get(at.topic()).copying.hasEnded())
+                .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
     /** Whether a commit is still not kept although the logs have all that the source had this long after it. Only another tracker gets past it. */
     public boolean isStuck(long forMs) {
-        return commits.next().stream().limit(1).anyMatch(first -> barriers.stream()
+        return commits.next().stream().filter(stranded::isAwaited).limit(1).anyMatch(first -> barriers.stream()
                 .anyMatch(barrier -> barrier.readAtMs() >= first.seenAtMs() + forMs
                         && lagging(barrier).isEmpty()));
     }
 
+    /** The logs that lack records of the barrier, and for which barriers or commits wait. */
     private List<TrackedLog> lagging(Barrier barrier) {
         return logs.values().stream()
                 .filter(log -> log.scannedOffset() < barrier.end(log))
+                .filter(log -> log.isAwaited()
+                        || (log.topic().transactional
+                                && !log.topic().isOutside()
+                                && !log.topic().copying.hasEnded()))
                 .toList();
     }
 
     /** The first cause that holds the cut back, or none. */
     public Optional<CutObstacle> obstacle() {
-        Barrier next = floor != null && !isAboveFloor()
+        Barrier next = floor != null && !aboveFloor
                 ? floor
                 : barriers.stream()
                         .filter(barrier -> barrier != admitted)
@@ -381,15 +615,18 @@ public final class CutTracker {
         return Stream.of(
                         CutObstacle.of(
                                 StatusCode.CUT_WAITS_FOR_TOPICS,
-                                commits.absent().stream().map(at -> at.topic() + "-" + at.partition())),
+                                absentPartitions().stream().map(at -> at.topic() + "-" + at.partition())),
                         CutObstacle.of(StatusCode.CUT_WAITS_FOR_RECORDS, lagging(next).stream()),
                         CutObstacle.of(StatusCode.CUT_WAITS_FOR_PAUSE, commits.uncounted().stream()),
                         CutObstacle.of(
                                 StatusCode.CUT_WAITS_FOR_TRANSACTIONS,
-                                logs.values().stream().filter(log -> next == floor && log.isOpenBelow(next.end(log)))),
+                                logs.values().stream()
+                                        .filter(log ->
+                                                next == floor && isBelowFloor(log) && log.isOpenBelow(next.end(log)))),
                         CutObstacle.of(
                                 StatusCode.CUT_WAITS_FOR_COMMITS,
                                 commits.next().stream()
+                                        .filter(stranded::isAwaited)
                                         .map(commit -> commit.prepare().transactionalId())))
                 .filter(obstacle -> !obstacle.names().isEmpty())
                 .findFirst();

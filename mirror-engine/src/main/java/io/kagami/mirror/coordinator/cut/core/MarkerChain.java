@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.cut.core;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 
@@ -69,6 +70,16 @@ final class MarkerChain {
         return commits;
     }
 
+    /** Its commits no longer wait for their markers. */
+    void waive(Consumer<TrackedPiece> unmatched) {
+        commits.forEach(Commit::waiveMarker);
+        markers.stream()
+                .skip(1)
+                .map(marker -> marker.piece)
+                .filter(Objects::nonNull)
+                .forEach(unmatched);
+    }
+
     int unresolvedMarkers() {
         return markers.size() - 1;
     }
@@ -119,7 +130,7 @@ final class MarkerChain {
     private void narrow(Barrier anchor) {
         Commit first = commits.get(0);
         SourceEnds.Bracket states = anchor.bracket(first.statePartition());
-        if (states == null) {
+        if (states == null || !log.isAnchor(anchor)) {
             return;
         }
         long end = anchor.end(log);
@@ -172,6 +183,7 @@ final class MarkerChain {
             if (marker.piece != null && marker.low == marker.high && marker.low > 0) {
                 commits.get(marker.low - 1).pieces().add(marker.piece);
             } else if (marker.piece != null) {
+                marker.piece.onUnmatched(marker.high > 0);
                 unmatched.accept(marker.piece);
             }
         }

@@ -2,16 +2,25 @@ package io.kagami.mirror.coordinator.cut.core;
 
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.cut.TopicStanding;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * A consistent cut.
  *
- * @param atMs it includes all that consumers could read on the source at this time, on the monotonic clock
+ * @param atMs it includes all that consumers could read on the source at this time, on the monotonic clock, in the topics that are current
  * @param counted whether it relies on counting the markers of transaction version 1
- * @param topics by name, each with a list by partition
+ * @param topics by name, those that are not outside, each with a list by partition
  * @param offsets all of them, or those that have changed since the previous cut
+ * @param standings by name, except those that are {@link TopicStanding#PLAIN}
+ * @param producersWithOffsets see {@link OffsetProducers}
  */
 public record ProvenCut(
-        long atMs, boolean counted, Map<String, List<PartitionCut>> topics, List<GroupOffsets> offsets) {}
+        long atMs,
+        boolean counted,
+        Map<String, List<PartitionCut>> topics,
+        List<GroupOffsets> offsets,
+        Map<String, TopicStanding> standings,
+        Set<Long> producersWithOffsets) {}

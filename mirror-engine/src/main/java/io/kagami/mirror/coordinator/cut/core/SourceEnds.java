@@ -7,6 +7,7 @@ import java.util.Map;
  * The source's high watermarks, from one round of requests.
  *
  * @param readAtMs when the round began, on the monotonic clock
+ * @param logs may lack those for which barriers do not wait
  * @param states by partition of the transaction log; empty unless markers must be counted
  */
 public record SourceEnds(long readAtMs, Map<PartitionName, End> logs, Map<Integer, Bracket> states) {

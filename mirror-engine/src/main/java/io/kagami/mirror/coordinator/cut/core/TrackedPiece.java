@@ -13,6 +13,7 @@ final class TrackedPiece {
 
     private long endOffset;
     private long markerOffset = -1;
+    private boolean ambiguous;
 
     TrackedPiece(TrackedLog log, long producerId, long firstOffset) {
         this.log = log;
@@ -46,6 +47,15 @@ final class TrackedPiece {
 
     void onRecords(long toOffset) {
         endOffset = toOffset;
+    }
+
+    /** Whether its commit may be one of the tail, but cannot be found out. */
+    boolean isAmbiguous() {
+        return ambiguous;
+    }
+
+    void onUnmatched(boolean mayBeInTail) {
+        ambiguous = mayBeInTail;
     }
 
     void onMarker(long offset) {

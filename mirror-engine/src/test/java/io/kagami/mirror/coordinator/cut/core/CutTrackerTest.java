@@ -75,6 +75,7 @@ class CutTrackerTest {
             states.clear();
         }
         assertThat(tracker.advance(commitsKnown)).isEmpty();
+        tracker.uncheckedGroups().forEach(group -> tracker.onVisible(group, Map.of()));
         return tracker.takeCut(true);
     }
 
@@ -160,12 +161,12 @@ class CutTrackerTest {
         inputStart = 50;
         assertThat(round(false)).isEmpty();
         assertThat(settle()).isEmpty();
-        assertThat(tracker.sourceStarts()).containsEntry(IN.topic(), List.of(0L));
+        assertThat(tracker.sourceStarts().applyAsLong(IN)).isZero();
 
         offsetsMarker(true);
         complete("id");
         assertThat(settle().orElseThrow().offsets()).isEqualTo(at(50, true));
-        assertThat(tracker.sourceStarts()).containsEntry(IN.topic(), List.of(50L));
+        assertThat(tracker.sourceStarts().applyAsLong(IN)).isEqualTo(50);
     }
 
     @Test

@@ -2,7 +2,6 @@ package io.kagami.mirror.coordinator.cut.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.ports.InternalRecords.StateRecord;
 import io.kagami.mirror.ports.InternalRecords.Step;
 import java.util.ArrayList;
@@ -14,7 +13,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class MarkerChainTest {
-    private final TrackedLog log = new TrackedLog(new PartitionName("t", 0), 0);
+    private final TrackedLog log =
+            new TrackedLog(new TrackedTopic("t", TrackedTopic.Phase.INSIDE), 0, 0, TrackedLog.Origin.FOUNDING);
     private final MarkerChain chain = new MarkerChain(log);
     private final List<Barrier> anchors = new ArrayList<>();
     private final List<TrackedPiece> unmatched = new ArrayList<>();
@@ -45,7 +45,7 @@ class MarkerChainTest {
                 0,
                 Map.of(log.at(), new SourceEnds.End(1, logEnd)),
                 Map.of(0, new SourceEnds.Bracket(2, statesBefore, -1, -1, statesAfter)));
-        anchors.add(new Barrier(anchors.size(), 0, ends, List.of(log), new HashMap<>()));
+        anchors.add(new Barrier(anchors.size(), 0, 0, ends, List.of(log), new HashMap<>()));
     }
 
     private boolean resolve(boolean fromStart) {

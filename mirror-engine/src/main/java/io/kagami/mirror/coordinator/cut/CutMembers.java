@@ -1,0 +1,350 @@
+package io.kagami.mirror.coordinator.cut;
+
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.coordinator.cut.core.Copying;
+import io.kagami.mirror.coordinator.cut.core.CutTracker;
+import io.kagami.mirror.coordinator.cut.core.TrackedTopics;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.TopicSelector;
+import io.kagami.mirror.core.cut.TopicStanding;
+import io.kagami.mirror.core.cut.TopicStanding.Place;
+import io.kagami.mirror.loop.Halt;
+import io.kagami.mirror.loop.Stages;
+import io.kagami.mirror.ports.InternalRecords;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.mirror.source.SourceCluster;
+import io.kagami.mirror.source.SourceKey;
+import io.kagami.protocol.Causes;
+import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.client.UnusableListing;
+import io.kagami.protocol.status.StatusCode;
+import java.util.Collection;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.protocol.Errors;
+
+/**
+ * Keeps a tracker's topics equal to the mirror's, by this cluster's metadata and the source's. Nothing changes while the source does not respond, so an
+ * outage never takes a topic out of the cut. Used on the mirror's loop only.
+ */
+final class CutMembers {
+    /** Barriers wait this long for a paused topic, which may have the output of a group without transactions. */
+    private static final long PAUSE_MS = 10_000;
+    /** A topic may seem gone only because a broker's metadata was outdated. */
+    private static final long GONE_MS = 30_000;
+
+    private static final long LISTING_MS = 600_000;
+    private static final int MISSED_MAX = 100;
+
+    private static final class Member {
+        private LocalTopic local;
+        private Copying copying = Copying.ACTIVE;
+        /** {@link Long#MAX_VALUE} unless it is paused. */
+        private long pauseEndsAtMs = Long.MAX_VALUE;
+
+        Member(LocalTopic local) {
+            this.local = local;
+        }
+    }
+
+    private final MirrorContext mirror;
+    private final SourceCluster source;
+    private final CutScope.Topic offsets;
+    private final CutScope.Topic states;
+    private final CutTracker tracker;
+    private final TrackedTopics tracked;
+    private final Map<String, Member> members = new TreeMap<>();
+    private final Set<String> missed = new LinkedHashSet<>();
+    private final Set<String> added = new TreeSet<>();
+    /** The expected topics that the last metadata has lacked. */
+    private Set<String> unknown = Set.of();
+
+    private NewTopics newTopics = NewTopics.NONE;
+    private List<LocalTopic> locals;
+    private Map<MirrorKey, List<String>> filters;
+    private CutScope scope;
+    private long listAtMs;
+    private long refreshAtMs;
+
+    private CutMembers(
+            MirrorContext mirror,
+            SourceCluster source,
+            StoredCut stored,
+            List<LocalTopic> topics,
+            ClusterMetadata metadata) {
+        this.mirror = mirror;
+        this.source = source;
+        this.offsets = CutScope.Topic.internal(metadata, InternalRecords.OFFSETS_TOPIC);
+        this.states = CutScope.Topic.internal(metadata, InternalRecords.TRANSACTIONS_TOPIC);
+        Map<Boolean, List<LocalTopic>> late = topics.stream()
+                .collect(Collectors.partitioningBy(topic -> isGone(topic, metadata)
+                        || (topic.role().isPaused() && hasGrown(topic))
+                        || wasLeftBehind(topic, stored)));
+        this.tracker = new CutTracker(
+                Stream.concat(late.get(false).stream().map(CutScope.Topic::of), Stream.of(offsets))
+                        .flatMap(topic -> topic.all().stream())
+                        .toList(),
+                this::isExpected,
+                mirror.config().syncs().groups()::matches);
+        this.tracked = tracker.topics();
+        late.get(true).forEach(topic -> tracked.addOutside(topic.name(), topic.partitions()));
+        for (LocalTopic topic : topics) {
+            members.put(topic.name(), new Member(topic));
+            if (stored.isTransactional(topic.name())) {
+                tracked.onTransactional(topic.name());
+            }
+        }
+        missed.addAll(stored.missedTopics());
+        apply(topics, metadata);
+    }
+
+    /** Creates a tracker for the mirrored topics. It fails with a {@link Halt} if no cut can be kept. */
+    static CompletableFuture<CutMembers> read(MirrorContext mirror, SourceCluster source, StoredCut stored) {
+        List<LocalTopic> topics = CutScope.mirrored(mirror);
+        return metadata(source, names(topics, Set.of()))
+                .thenApply(metadata -> new CutMembers(mirror, source, stored, topics, metadata));
+    }
+
+    /** The first cut of a tracker does not wait for a topic for which its predecessor did not. */
+    private static boolean wasLeftBehind(LocalTopic topic, StoredCut stored) {
+        TopicStanding standing = stored.standing(topic);
+        return stored.header().isPresent()
+                && !stored.isNew(topic)
+                && (standing.place() == Place.OUTSIDE
+                        || (standing.place() == Place.BEHIND && !standing.transactional()));
+    }
+
+    private static Set<String> names(List<LocalTopic> topics, Set<String> others) {
+        Set<String> names = new TreeSet<>(others);
+        topics.forEach(topic -> names.add(topic.name()));
+        names.addAll(List.of(InternalRecords.OFFSETS_TOPIC, InternalRecords.TRANSACTIONS_TOPIC));
+        return names;
+    }
+
+    /** @param names null for all topics */
+    private static CompletableFuture<ClusterMetadata> metadata(SourceCluster source, Collection<String> names) {
+        return Stages.of(result -> source.metadata(names, result::complete, result::completeExceptionally));
+    }
+
+    private static boolean lacks(ClusterMetadata metadata, String name) {
+        ClusterMetadata.Topic found = metadata.topics().get(name);
+        return found == null || found.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code();
+    }
+
+    private boolean isGone(LocalTopic topic, ClusterMetadata metadata) {
+        return lacks(metadata, topic.name()) || isRecreated(topic);
+    }
+
+    private boolean isRecreated(LocalTopic topic) {
+        return !source.same(SourceKey.of(topic, 0));
+    }
+
+    private boolean hasGrown(LocalTopic topic) {
+        return source.partitions(topic.name()) > topic.partitions();
+    }
+
+    /** A name stays expected while it counts as new, even if the filters have just changed. */
+    private boolean isExpected(String topic) {
+        boolean filtersChanged = !mirror.config().filters().equals(filters);
+        return !missed.contains(topic) && (mirror.covers(topic) || (filtersChanged && newTopics.contains(topic)));
+    }
+
+    CutTracker tracker() {
+        return tracker;
+    }
+
+    CutScope.Topic offsets() {
+        return offsets;
+    }
+
+    CutScope.Topic states() {
+        return states;
+    }
+
+    CutScope scope() {
+        return scope;
+    }
+
+    Copying copying(String topic) {
+        return members.get(topic).copying;
+    }
+
+    /** Commits wait only for those partitions of a topic that the source adds after it has entered. */
+    boolean canEnter(String topic) {
+        Member member = members.get(topic);
+        return member != null && tracked.canEnter(topic) && !member.local.role().isPaused() && !hasGrown(member.local);
+    }
+
+    /** The new topics that have joined since the last call. */
+    List<String> takeAdded() {
+        List<String> taken = List.copyOf(added);
+        added.clear();
+        return taken;
+    }
+
+    /** Must be called once the start of the tail is fixed, and before it is read. What the source lacks now has all its commits in the tail. */
+    CompletableFuture<?> onTailFound() {
+        return metadata(source, names(locals, Set.of())).thenCompose(metadata -> {
+            for (LocalTopic topic : locals) {
+                if (!tracked.isOutside(topic.name()) && hasGrown(topic)) {
+                    throw new Halt(StatusCode.CUT_WAITS_FOR_TOPICS.of(topic.name() + "-" + topic.partitions()));
+                }
+            }
+            return listTopics().thenRun(() -> apply(locals, metadata));
+        });
+    }
+
+    /** Compares the mirror's topics with those of the last refresh. */
+    void onRound(List<LocalTopic> topics) {
+        if (!topics.equals(locals)
+                || !mirror.config().filters().equals(filters)
+                || members.values().stream()
+                        .anyMatch(member -> member.copying != Copying.GONE && isRecreated(member.local))) {
+            suspect();
+        }
+    }
+
+    /** A leader may have moved, or a topic may have changed. */
+    void suspect() {
+        refreshAtMs = Long.MIN_VALUE;
+    }
+
+    /** Reads the source's metadata if that is due. It must not overlap with a read of the source's logs, or with a scan. */
+    CompletableFuture<?> refresh() {
+        if (mirror.executor().elapsedMs() < refreshAtMs) {
+            return CompletableFuture.completedFuture(null);
+        }
+        List<LocalTopic> topics = CutScope.mirrored(mirror);
+        return metadata(source, names(topics, absentTopics())).thenCompose(metadata -> {
+            if (!CutScope.Topic.internal(metadata, offsets.name()).equals(offsets)
+                    || !CutScope.Topic.internal(metadata, states.name()).equals(states)) {
+                throw new Halt(StatusCode.CUT_FAILED.of("the internal topics have changed, so the proof begins again"));
+            }
+            return listTopics().thenRun(() -> apply(topics, metadata));
+        });
+    }
+
+    private Set<String> absentTopics() {
+        return tracker.absentPartitions().stream()
+                .map(PartitionName::topic)
+                .filter(topic -> !members.containsKey(topic))
+                .collect(Collectors.toCollection(TreeSet::new));
+    }
+
+    /** Finds out which names are new under the present filters. Without a usable listing, none is. */
+    private CompletableFuture<?> listTopics() {
+        Map<MirrorKey, List<String>> current = mirror.config().filters();
+        if (current.equals(filters) && mirror.executor().elapsedMs() < listAtMs) {
+            return CompletableFuture.completedFuture(null);
+        }
+        List<String> include = current.getOrDefault(MirrorKey.TOPICS_INCLUDE, List.of());
+        List<String> exclude = current.getOrDefault(MirrorKey.TOPICS_EXCLUDE, List.of(TopicSelector.EXCLUDE_DEFAULT));
+        return metadata(source, mirror.config().includesPatterns() ? null : include)
+                .thenApply(listing -> new NewTopics(
+                        include,
+                        exclude,
+                        Stream.concat(
+                                        listing.topics().keySet().stream()
+                                                .filter(name -> !lacks(listing, name)
+                                                        && !members.containsKey(name)
+                                                        && !newTopics.contains(name)),
+                                        missed.stream())
+                                .toList()))
+                .exceptionallyCompose(failure -> Causes.of(failure) instanceof UnusableListing
+                        ? CompletableFuture.completedFuture(NewTopics.NONE)
+                        : CompletableFuture.failedFuture(failure))
+                .thenAccept(next -> {
+                    newTopics = next;
+                    filters = current;
+                    listAtMs = mirror.executor().elapsedMs() + LISTING_MS;
+                });
+    }
+
+    private void apply(List<LocalTopic> topics, ClusterMetadata metadata) {
+        Map<String, LocalTopic> byName = topics.stream().collect(Collectors.toMap(LocalTopic::name, topic -> topic));
+        remove(members.values().stream()
+                .map(member -> member.local)
+                .filter(before -> !isSame(before, byName.get(before.name())))
+                .map(LocalTopic::name)
+                .toList());
+        refreshAtMs = Long.MAX_VALUE;
+        for (LocalTopic topic : topics) {
+            Member member = members.computeIfAbsent(topic.name(), name -> join(topic));
+            member.local = topic;
+            member.copying = review(member, metadata);
+            tracked.grow(topic.name(), topic.partitions());
+            tracked.onCopying(topic.name(), member.copying);
+            if (missed.remove(topic.name())) {
+                tracked.onTransactional(topic.name());
+            }
+        }
+        abandonAbsentTopics(metadata);
+        locals = topics;
+        scope = new CutScope(topics.stream().map(CutScope.Topic::of).toList(), newTopics, List.copyOf(missed));
+    }
+
+    /** Forwarded writes have been acknowledged by this cluster, so they must lie below the topic's floor. */
+    private static boolean isSame(LocalTopic before, LocalTopic now) {
+        return now != null
+                && now.topicId().equals(before.topicId())
+                && now.forwardingIndex() == before.forwardingIndex()
+                && now.partitions() >= before.partitions();
+    }
+
+    private Member join(LocalTopic topic) {
+        if (newTopics.contains(topic)) {
+            tracked.addNew(topic.name(), topic.partitions());
+            added.add(topic.name());
+        } else {
+            tracked.addOutside(topic.name(), topic.partitions());
+        }
+        return new Member(topic);
+    }
+
+    private void remove(List<String> topics) {
+        topics.forEach(members::remove);
+        topics.forEach(tracked::remove);
+        newTopics = newTopics.without(topics);
+    }
+
+    /** An excluded topic stays paused when the filter changes again, and so counts as excluded until it is resumed. */
+    private Copying review(Member member, ClusterMetadata metadata) {
+        long nowMs = mirror.executor().elapsedMs();
+        boolean paused = member.local.role().isPaused();
+        member.pauseEndsAtMs = paused ? Math.min(member.pauseEndsAtMs, nowMs + PAUSE_MS) : Long.MAX_VALUE;
+        if (isGone(member.local, metadata)) {
+            refreshAtMs = Math.min(refreshAtMs, nowMs + GONE_MS);
+            return Copying.GONE;
+        } else if (paused
+                && (member.copying == Copying.EXCLUDED
+                        || mirror.config().exclude().excludedBy(member.local.name()) != null)) {
+            return Copying.EXCLUDED;
+        } else if (nowMs >= member.pauseEndsAtMs) {
+            return Copying.PAUSED;
+        }
+        refreshAtMs = Math.min(refreshAtMs, member.pauseEndsAtMs);
+        return Copying.ACTIVE;
+    }
+
+    /** Ends the wait for the topics that have been excluded, or that two refreshes in a row have lacked. */
+    private void abandonAbsentTopics(ClusterMetadata metadata) {
+        Set<String> absent = absentTopics();
+        List<String> abandoned = absent.stream()
+                .filter(topic -> !isExpected(topic) || (unknown.contains(topic) && lacks(metadata, topic)))
+                .toList();
+        unknown = absent.stream().filter(topic -> lacks(metadata, topic)).collect(Collectors.toSet());
+        remove(abandoned);
+        missed.addAll(abandoned);
+        while (missed.size() > MISSED_MAX) {
+            missed.remove(missed.iterator().next());
+        }
+    }
+}

@@ -1,0 +1,268 @@
+package io.kagami.mirror.coordinator.cut.core;
+
+import io.kagami.mirror.coordinator.cut.core.TrackedLog.Origin;
+import io.kagami.mirror.coordinator.cut.core.TrackedTopic.Phase;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.cut.TopicStanding;
+import io.kagami.mirror.core.cut.TopicStanding.Place;
+import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.ports.InternalRecords;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+
+/**
+ * The topics of a {@link CutTracker}, which join and leave while it runs. Leaving is always safe: it removes conditions from the rules, and the cut
+ * then claims nothing about the topic. No method but {@link #onCopying} may be called between the request for a scan and its result.
+ */
+public final class TrackedTopics {
+    private final Map<String, TrackedTopic> topics = new LinkedHashMap<>();
+    private final Map<PartitionName, TrackedLog> logs = new LinkedHashMap<>();
+    private final Map<TrackedLog, Doubt> doubts = new LinkedHashMap<>();
+    /** Those of which the cut has gained or lost partitions since it was last taken. */
+    private final Set<String> changed = new HashSet<>();
+
+    private final BitSet indexes = new BitSet();
+    private final Commits commits;
+    private final CutOffsets offsets;
+    private long version;
+
+    /** See {@link CutTracker#CutTracker}. */
+    TrackedTopics(List<PartitionName> partitions, Predicate<String> expected, Predicate<String> selected) {
+        for (PartitionName at : partitions) {
+            addLog(topics.computeIfAbsent(at.topic(), name -> new TrackedTopic(name, Phase.INSIDE)), Origin.FOUNDING);
+        }
+        topics.remove(InternalRecords.OFFSETS_TOPIC);
+        this.commits = new Commits(
+                logs, at -> topics.containsKey(at.topic()) ? !isOutside(at.topic()) : expected.test(at.topic()));
+        this.offsets = new CutOffsets(key ->
+                (topics.containsKey(key.at().topic()) || expected.test(key.at().topic()))
+                        && selected.test(key.group()));
+    }
+
+    Commits commits() {
+        return commits;
+    }
+
+    CutOffsets offsets() {
+        return offsets;
+    }
+
+    /** Includes those of {@code __consumer_offsets}. */
+    Map<PartitionName, TrackedLog> logs() {
+        return logs;
+    }
+
+    Collection<TrackedTopic> all() {
+        return topics.values();
+    }
+
+    /** Null unless it is mirrored. */
+    TrackedTopic get(String name) {
+        return topics.get(name);
+    }
+
+    Map<TrackedLog, Doubt> doubts() {
+        return doubts;
+    }
+
+    Doubt doubt(TrackedLog log) {
+        return doubts.computeIfAbsent(log, any -> new Doubt());
+    }
+
+    private TrackedLog addLog(TrackedTopic topic, Origin origin) {
+        TrackedLog log = new TrackedLog(topic, topic.logs.size(), indexes.nextClearBit(0), origin);
+        indexes.set(log.index());
+        topic.logs.add(log);
+        logs.put(log.at(), log);
+        return log;
+    }
+
+    private void replaceLogs(TrackedTopic topic, Phase phase, int partitions) {
+        commits.onLeft(topic);
+        offsets.dropPending(topic.name);
+        for (TrackedLog log : topic.logs) {
+            logs.remove(log.at());
+            doubts.remove(log);
+            indexes.clear(log.index());
+        }
+        topic.logs.clear();
+        topic.phase = phase;
+        topic.prepared = false;
+        while (topic.logs.size() < partitions) {
+            addLog(topic, Origin.LATE);
+        }
+        onChanged(topic);
+    }
+
+    private void onChanged(TrackedTopic topic) {
+        changed.add(topic.name);
+        version++;
+    }
+
+    /** Changes whenever a topic joins, grows, enters or leaves, and with its {@link Copying}. */
+    public long version() {
+        return version;
+    }
+
+    /** Adds a topic that the source has created after the tracker's start, and that has been expected ever since. */
+    public void addNew(String name, int partitions) {
+        topics.put(name, new TrackedTopic(name, Phase.INSIDE));
+        grow(name, partitions);
+    }
+
+    /** Adds any other topic. It stays outside until {@link #enter}. */
+    public void addOutside(String name, int partitions) {
+        topics.put(name, new TrackedTopic(name, Phase.OUTSIDE));
+        replaceLogs(topics.get(name), Phase.OUTSIDE, partitions);
+    }
+
+    /** The source must have added the partitions after the tracker's start, and after the topic's {@link #enter}. */
+    public void grow(String name, int partitions) {
+        TrackedTopic topic = topics.get(name);
+        while (topic.logs.size() < partitions) {
+            commits.onNewLog(addLog(topic, Origin.NEW));
+            onChanged(topic);
+        }
+    }
+
+    /** The topic is no longer mirrored, or no longer expected. */
+    public void remove(String name) {
+        commits.waiveAbsent(name);
+        offsets.removeTopic(name);
+        if (topics.containsKey(name)) {
+            replaceLogs(topics.remove(name), Phase.OUTSIDE, 0);
+        }
+    }
+
+    void leave(TrackedTopic topic) {
+        replaceLogs(topic, Phase.OUTSIDE, topic.logs.size());
+    }
+
+    /** An earlier tracker has seen a transaction in the topic. */
+    public void onTransactional(String name) {
+        topics.get(name).transactional = true;
+    }
+
+    public void onCopying(String name, Copying copying) {
+        TrackedTopic topic = topics.get(name);
+        if (topic.copying == copying) {
+            return;
+        }
+        if (topic.copying == Copying.GONE) {
+            // Its offset commits were ignored meanwhile.
+            offsets.removeTopic(name);
+            leave(topic);
+        } else if (topic.phase == Phase.ENTERING) {
+            leave(topic);
+        }
+        topic.copying = copying;
+        topic.logs.forEach(TrackedLog::onResumed);
+        version++;
+    }
+
+    boolean isGone(PartitionName at) {
+        TrackedTopic topic = topics.get(at.topic());
+        return topic != null && topic.copying == Copying.GONE;
+    }
+
+    public boolean isOutside(String name) {
+        return topics.get(name).isOutside();
+    }
+
+    /** Whether a barrier is useless without the log's end. */
+    public boolean isAwaited(PartitionName log) {
+        return logs.get(log).isAwaited();
+    }
+
+    /** Whether the topic is outside, and so close to the source that commits can wait for it. */
+    public boolean canEnter(String name) {
+        return isOutside(name) && topics.get(name).logs.stream().allMatch(TrackedLog::isCaughtUp);
+    }
+
+    /** From now on, the topic's scans have the pieces from last stable offsets that were read before this call. */
+    public void enter(String name) {
+        TrackedTopic topic = topics.get(name);
+        replaceLogs(topic, Phase.ENTERING, topic.logs.size());
+        for (TrackedLog log : topic.logs) {
+            log.waive();
+            doubt(log);
+        }
+    }
+
+    /** Since its {@link #enter}, the brokers have confirmed the topic's holds, and {@link #onFetched} has been given all groups. */
+    public void onPrepared(String name) {
+        TrackedTopic topic = topics.get(name);
+        topic.prepared = true;
+        if (topic.phase == Phase.ENTERING) {
+            topic.logs.forEach(log -> doubt(log).renew());
+        }
+    }
+
+    /** A group's offsets in topics that have joined. One that seems new can have earlier offsets, if the principal could not describe it before. */
+    public void onFetched(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending) {
+        Predicate<PartitionName> entering =
+                at -> logs.containsKey(at) && logs.get(at).topic().phase == Phase.ENTERING;
+        Map<PartitionName, GroupPosition> earlier = new HashMap<>(committed);
+        earlier.keySet().removeIf(entering.negate());
+        Set<PartitionName> withheld = pending.stream().filter(entering).collect(Collectors.toSet());
+        if (!earlier.isEmpty() || !withheld.isEmpty()) {
+            offsets.onFetched(group, earlier, withheld);
+        }
+        offsets.onFound(group, committed);
+    }
+
+    /** Takes the topics into the cut about which nothing is assumed any more. */
+    void finishEntering() {
+        for (TrackedTopic topic : topics.values()) {
+            if (topic.phase == Phase.ENTERING
+                    && topic.prepared
+                    && topic.logs.stream().noneMatch(doubts::containsKey)
+                    && offsets.isComplete(at -> at.topic().equals(topic.name))) {
+                topic.phase = Phase.INSIDE;
+                onChanged(topic);
+            }
+        }
+    }
+
+    /** See {@link CutTracker#takeCut}. */
+    ProvenCut takeCut(Barrier admitted, boolean whole) {
+        Map<String, List<PartitionCut>> cuts = new HashMap<>();
+        Map<String, TopicStanding> standings = new HashMap<>();
+        for (TrackedTopic topic : topics.values()) {
+            Place place = Place.OUTSIDE;
+            if (topic.isInside()) {
+                place = Place.CURRENT;
+                List<PartitionCut> partitions = new ArrayList<>(topic.logs.size());
+                for (TrackedLog log : topic.logs) {
+                    partitions.add(log.cut());
+                    place = log.isBehind(admitted) ? Place.BEHIND : place;
+                }
+                cuts.put(topic.name, partitions);
+            }
+            if (place != Place.CURRENT || topic.transactional) {
+                standings.put(topic.name, new TopicStanding(place, topic.transactional));
+            }
+        }
+        if (!changed.isEmpty()) {
+            offsets.onScopeChanged(changed);
+            changed.clear();
+        }
+        return new ProvenCut(
+                admitted.readAtMs(),
+                commits.isCounted(),
+                cuts,
+                offsets.take(whole, topic -> cuts.getOrDefault(topic, List.of()).size()),
+                standings,
+                commits.producersWithOffsets());
+    }
+}
