@@ -17,10 +17,12 @@ import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StopForecast;
+import io.kagami.protocol.status.StoredFailover;
 import io.kagami.protocol.status.SyncNotes;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -47,15 +49,27 @@ final class Scenario {
         UNUSED_CUT,
         /** The same, but the failover does not reach the cut. */
         MISSED_CUT,
+        /** As {@link #CONSISTENT_CUT}, chosen by the mirror's configs. */
+        STORED_CUT,
+        /** The same, but the cut would discard too much. */
+        COSTLY_CUT,
         /** The source denies an internal topic, so a consistent failover is refused. */
         NO_CUT;
 
+        boolean isStored() {
+            return this == STORED_CUT || this == COSTLY_CUT;
+        }
+
+        boolean reachesCut() {
+            return this == CONSISTENT_CUT || this == STORED_CUT;
+        }
+
         boolean isConsistent() {
-            return this == CONSISTENT_CUT || this == MISSED_CUT || this == NO_CUT;
+            return isStored() || this == CONSISTENT_CUT || this == MISSED_CUT || this == NO_CUT;
         }
 
         boolean hasCut() {
-            return this == CONSISTENT_CUT || this == UNUSED_CUT || this == MISSED_CUT;
+            return isStored() || this == CONSISTENT_CUT || this == UNUSED_CUT || this == MISSED_CUT;
         }
 
         boolean forwards() {
@@ -136,7 +150,7 @@ final class Scenario {
                 names().map(this::forecast).toList(),
                 notices.stream().map(Notice::text).toList(),
                 null,
-                notices));
+                withChoice(notices)));
         cluster.answers.put(
                 PrivateApi.STOP_MIRROR_TOPICS,
                 new MirrorResponse(
@@ -145,7 +159,7 @@ final class Scenario {
                         names().map(topic -> result(topic, drain)).toList(),
                         List.of(),
                         null,
-                        resultNotices()));
+                        withChoice(resultNotices())));
         List<String> receipts = names().filter(topic -> !isInUse(topic))
                 .map(topic -> receipt(topic, drain))
                 .toList();
@@ -163,13 +177,22 @@ final class Scenario {
 
     private List<Notice> resultNotices() {
         return switch (kind) {
-            case CONSISTENT_CUT ->
+            case CONSISTENT_CUT, STORED_CUT ->
                 List.of(
                         StatusCode.CUT_REACHED.of("67 s").with("ageMs", RECEIPT_CUT_AGE_MS),
                         StatusCode.CUT_COUNTED.of());
             case MISSED_CUT -> List.of(StatusCode.CUT_MISSED.of());
             default -> List.of();
         };
+    }
+
+    private StoredFailover stored() {
+        return kind.isStored() ? new StoredFailover("consistent", null) : null;
+    }
+
+    private List<Notice> withChoice(List<Notice> notices) {
+        return Stream.concat(Stream.ofNullable(stored()).map(StoredFailover::toNotice), notices.stream())
+                .toList();
     }
 
     private CutStatus cut() {
@@ -179,8 +202,13 @@ final class Scenario {
         return kind.hasCut() ? new CutStatus(CUT_AGE_MS, true, List.of()) : null;
     }
 
-    private static TopicResult refused(String topic) {
-        return TopicResult.of(topic, Errors.INVALID_REQUEST, UNPROVEN);
+    private TopicResult refused(String topic) {
+        return TopicResult.of(
+                topic,
+                Errors.INVALID_REQUEST,
+                kind == Kind.COSTLY_CUT
+                        ? StatusCode.CUT_DISCARDS_MUCH.of(LossText.durationRoundedUp(420_000), 2_000, 84)
+                        : UNPROVEN);
     }
 
     private Stream<String> names() {
@@ -222,7 +250,8 @@ final class Scenario {
                 List.of(),
                 names().map(topic -> new MirrorHealth.TopicLoss(topic, risk())).toList(),
                 offsetsAgeMs(),
-                cut());
+                cut(),
+                stored());
         List<MirrorSync> syncs = Stream.of("groups", "configs")
                 .map(name -> new MirrorSync(
                         name,
@@ -294,11 +323,11 @@ final class Scenario {
         }
         int total = partitions.values().stream().mapToInt(Integer::intValue).sum();
         return new CheckClusterMirrorResponse(
-                OK, null, partitions.size(), total, dead ? -1 : 0, findings, offsetsAgeMs(), cut());
+                OK, null, partitions.size(), total, dead ? -1 : 0, findings, offsetsAgeMs(), cut(), stored());
     }
 
     private TopicResult forecast(String topic) {
-        if (kind == Kind.NO_CUT) {
+        if (kind == Kind.NO_CUT || kind == Kind.COSTLY_CUT) {
             return refused(topic);
         }
         List<Notice> causes = new ArrayList<>();
@@ -325,15 +354,15 @@ final class Scenario {
 
     /** Of each partition. */
     private int recordsBehind() {
-        return kind == Kind.CONSISTENT_CUT ? 10 : 0;
+        return kind.reachesCut() ? 10 : 0;
     }
 
     private long behindMs() {
-        return kind == Kind.CONSISTENT_CUT ? RECEIPT_CUT_AGE_MS : dead ? 65_500 : 300;
+        return kind.reachesCut() ? RECEIPT_CUT_AGE_MS : dead ? 65_500 : 300;
     }
 
     private TopicResult result(String topic, boolean drain) {
-        if (kind == Kind.NO_CUT) {
+        if (kind == Kind.NO_CUT || kind == Kind.COSTLY_CUT) {
             return refused(topic);
         }
         if (isInUse(topic)) {
@@ -359,7 +388,8 @@ final class Scenario {
                 .collect(Collectors.joining(","));
         String cut =
                 switch (kind) {
-                    case CONSISTENT_CUT -> "\"cut\":{\"ageMs\":" + RECEIPT_CUT_AGE_MS + ",\"counted\":true},";
+                    case CONSISTENT_CUT, STORED_CUT ->
+                        "\"cut\":{\"ageMs\":" + RECEIPT_CUT_AGE_MS + ",\"counted\":true},";
                     case MISSED_CUT -> "\"cutMissed\":true,";
                     default -> "";
                 };
@@ -378,7 +408,7 @@ final class Scenario {
                         STOPPED_AT_MS,
                         drain,
                         dead ? 83_000 : offsetsAgeMs(),
-                        dead && kind != Kind.CONSISTENT_CUT ? '"' + difference.text() + '"' : "",
+                        dead && !kind.reachesCut() ? '"' + difference.text() + '"' : "",
                         rows);
     }
 }

@@ -52,7 +52,12 @@ class ScreensTest {
     private static final Pattern BLOCK = Pattern.compile("(?s)(<!-- screen: (\\S+) -->\\s*```text\n).*?```");
     private static final String ERASED = "\u001b[J";
     private static final List<String> FAILING = List.of(
-            "check-dead-source", "check-consistent-cut", "check-no-cut", "result-refused-drain", "result-missed-cut");
+            "check-dead-source",
+            "check-stored-cut",
+            "check-consistent-cut",
+            "check-no-cut",
+            "result-refused-drain",
+            "result-missed-cut");
 
     private final ShellRun shell = new ShellRun();
 
@@ -62,6 +67,11 @@ class ScreensTest {
                                 .flatMap(scenario -> Stream.of("describe", "check", "preview", "result", "receipt")
                                         .map(command -> command + "-" + scenario)),
                         Stream.of(
+                                "describe-stored-cut",
+                                "check-stored-cut",
+                                "preview-stored-cut",
+                                "result-stored-cut",
+                                "preview-costly-cut",
                                 "preview-unused-cut",
                                 "result-missed-cut",
                                 "receipt-missed-cut",
@@ -128,8 +138,8 @@ class ScreensTest {
         Scenario scenario = new Scenario(kind, topics);
         scenario.respond(shell.cluster, drain);
         scenario.stop(shell.cluster, topic -> parts[0].equals("receipt"));
-        String stop =
-                (drain ? "drain" : "failover") + " prod --topics all" + (kind.isConsistent() ? " --consistent" : "");
+        String stop = (drain ? "drain" : "failover") + " prod --topics all"
+                + (kind.isConsistent() && !kind.isStored() ? " --consistent" : "");
         StringBuilder prompt = new StringBuilder();
         shell.keyboard = question -> {
             prompt.append(question.strip()).append('\n');
@@ -362,7 +372,7 @@ class ScreensTest {
         assertThat(run(shell, "check prod")).isOne();
         assertFits(shell.out());
         assertThat(shell.out())
-                .contains("other problems", "min.insync.replicas", "more like these")
+                .contains("other problems", "min.insync.replicas", "more findings")
                 .doesNotContain("is possible", "configs:");
         assertThat(run(shell, "check prod --verbose")).isOne();
         assertThat(shell.out()).contains("NOT ready", "configs:");
@@ -445,7 +455,7 @@ class ScreensTest {
     }
 
     @Test
-    void manyKindsOfLongFindingsFitAndShowWhereTheyAreCut() {
+    void manyKindsOfLongFindingsAreShownWholeOrCounted() {
         new Scenario(Kind.HEALTHY, 3).respond(shell.cluster, false);
         CheckClusterMirrorResponse checked =
                 (CheckClusterMirrorResponse) shell.cluster.answers.get(PrivateApi.CHECK_CLUSTER_MIRROR);
@@ -457,7 +467,9 @@ class ScreensTest {
 
         assertThat(run(shell, "check prod")).isOne();
         assertFits(shell.out());
-        assertThat(shell.out().lines().filter(line -> line.endsWith(" ..."))).hasSize(8);
+        assertThat(shell.out())
+                .containsIgnoringWhitespaces(
+                        ("- Problem: " + findings.get(0).text()).repeat(2) + "... and 6 more findings");
     }
 
     @Test
@@ -598,5 +610,53 @@ class ScreensTest {
                 .contains("`kagami mirrors salvage prod --topics all`")
                 .containsPattern("Records at risk +300,546")
                 .doesNotContain("min.insync.replicas");
+    }
+
+    @Test
+    void theNotesBelowFailedPartitionsAreSeparateAndFew() {
+        List<Notice> held = IntStream.range(0, 22)
+                .mapToObj(i -> StatusCode.CONFIG_HELD.of("prod", "h" + i, "retention.ms would change"))
+                .toList();
+        MirrorHealth health = new MirrorHealth(StatusCode.CONNECTED.of(), List.of(), held);
+        List<MirrorTopicDescription> topics = List.of(described("gone", StatusCode.TOPIC_DELETED.of()));
+        shell.cluster.answers.put(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsResponse(
+                        Errors.NONE.code(),
+                        null,
+                        null,
+                        List.of(Described.mirror("prod", health, topics, List.of())),
+                        List.of(),
+                        List.of()));
+
+        assertThat(run(shell, "describe prod --failed")).isZero();
+        assertFits(shell.out() + shell.err());
+        assertThat(shell.err()).containsIgnoringWhitespaces(held.get(0).text()).contains("more findings");
+
+        assertThat(run(shell, "describe prod --failed --verbose")).isZero();
+        assertThat(shell.err().lines().filter(line -> line.startsWith("Mirror prod: differs")))
+                .hasSize(22);
+    }
+
+    @Test
+    void theJsonAndTheExitCodeFollowTheStoredChoice() {
+        Map.of("describe prod", 0, "check prod", 1, "failover prod --topics all", 0)
+                .forEach((command, exitCode) -> assertThat(((Map<?, ?>)
+                                        json(Kind.STORED_CUT, command, exitCode).get("failover"))
+                                .get("mode"))
+                        .isEqualTo("consistent"));
+        assertThat(json(Kind.COSTLY_CUT, "failover prod --topics all --yes", 1).get("ok"))
+                .isEqualTo(false);
+        assertThat(json(Kind.MISSED_CUT, "failover prod --topics all", 1).get("cutMissed"))
+                .isEqualTo(true);
+    }
+
+    @Test
+    void aDryRunKeepsItsOverridesInTheNextCommand() {
+        new Scenario(Kind.UNUSED_CUT, 3).respond(shell.cluster, false);
+        String command = "failover prod --topics all --covered-offsets --offset-gap none";
+        assertThat(run(shell, command + " --dry-run")).isZero();
+        assertThat(shell.out()).endsWith(command + "\n");
+        assertThat(run(shell, command + " --consistent")).isEqualTo(2);
     }
 }

@@ -72,7 +72,8 @@ class StatusCodesTest {
         MirrorSync sync =
                 configs(new SyncNotes(List.of(StatusCode.ACLS_SYNCED.of(1)), List.of(held, LATER), List.of(warning)));
 
-        assertThat(MirrorRows.remarks(Described.mirror("m", health, List.of(), List.of(sync)), CommandContext.NONE))
+        assertThat(MirrorRows.remarks(
+                        Described.mirror("m", health, List.of(), List.of(sync)), CommandContext.NONE, false))
                 .containsExactly(
                         "connected; differs: " + held.text(),
                         "sync of configs: differs: LATER {a=b}",

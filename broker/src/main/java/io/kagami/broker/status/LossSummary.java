@@ -6,6 +6,7 @@ import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StoredFailover;
 import io.kagami.protocol.status.TopicSummary;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -45,6 +46,7 @@ record LossSummary(String headline, String detail, Severity severity, String com
 
     private static LossSummary beforeFailover(MirrorDescription mirror, List<TopicSummary> topics) {
         FailoverLoss loss = total(topics);
+        StoredFailover stored = mirror.health().failover();
         Long ageMs = mirror.health().offsetsAgeMs();
         String offsets = ageMs == null
                 ? ""
@@ -52,26 +54,33 @@ record LossSummary(String headline, String detail, Severity severity, String com
                         ? " The age of the group offsets is unknown."
                         : " Group offsets are up to " + Figures.durationRoundedUp(ageMs) + " old.";
         return new LossSummary(
-                "A failover now would lose " + LossText.amount(loss),
+                "A failover now would lose " + LossText.amount(mirror.health().atRisk(loss)),
                 "This covers " + Figures.counted(topics.size(), "mirrored topic") + "." + evidence(loss, "ago")
-                        + offsets,
+                        + offsets + (stored == null ? "" : " The stored choice is " + stored.text() + "."),
                 loss.exact() ? (loss.records() == 0 ? Severity.OK : Severity.INACTIVE) : Severity.WARNING,
                 CommandText.of("kagami mirrors check {mirror}", mirror.mirror()));
     }
 
     private static LossSummary cut(MirrorDescription mirror, CutStatus cut) {
-        String command =
-                CommandText.of("kagami mirrors failover {mirror} --topics all --consistent --dry-run", mirror.mirror());
+        boolean chosen = StoredFailover.isConsistent(mirror.health().failover());
+        String command = CommandText.of(
+                chosen
+                        ? "kagami mirrors failover {mirror} --topics all --dry-run"
+                        : "kagami mirrors failover {mirror} --topics all --consistent --dry-run",
+                mirror.mirror());
         if (!cut.isProven()) {
             return new LossSummary(
                     "There is no consistent cut",
-                    "A failover could tear or repeat transactions.",
+                    chosen
+                            ? "The stored failover would be refused. One with --covered-offsets could tear or repeat transactions."
+                            : "A failover could tear or repeat transactions.",
                     Severity.WARNING,
                     command);
         }
         return new LossSummary(
                 "The consistent cut is " + cut.age() + " old",
-                "A consistent failover goes back to it, and drops later transactions whole."
+                (chosen ? "The stored" : "A consistent")
+                        + " failover goes back to it, and drops later transactions whole."
                         + (cut.counted()
                                 ? " Note that " + StatusCode.CUT_COUNTED.of().cause() + "."
                                 : ""),

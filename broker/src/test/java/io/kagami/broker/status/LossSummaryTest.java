@@ -11,6 +11,7 @@ import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.MirrorHealth.TopicLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -117,5 +118,26 @@ class LossSummaryTest {
                         .losses())
                 .extracting(LossSummary::severity)
                 .containsExactly(Severity.WARNING, Severity.OK);
+    }
+
+    @Test
+    void theStoredFailoverLosesWhatLiesBeyondItsCut() {
+        List<MirrorHealth.TopicLoss> none =
+                List.of(new MirrorHealth.TopicLoss("t", new FailoverLoss(-1, false, 0, true, 0, 0)));
+        StoredFailover stored = new StoredFailover("consistent", "auto");
+        MirrorHealth health = new MirrorHealth(
+                Described.CONNECTED.source(),
+                List.of(),
+                List.of(),
+                none,
+                null,
+                new CutStatus(7_000, false, List.of()),
+                stored);
+        List<LossSummary> losses = MirrorStatus.of(
+                        Described.mirror(health, List.of(), Described.topic("t", "MIRRORING:0")), null)
+                .losses();
+        assertThat(losses.get(0).headline()).contains("7 s");
+        assertThat(losses.get(0).detail()).contains(stored.text());
+        assertThat(losses.get(1).command()).endsWith("--topics all --dry-run");
     }
 }

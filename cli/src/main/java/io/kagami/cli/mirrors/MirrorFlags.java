@@ -27,11 +27,12 @@ record MirrorFlags(CommandLine line, Function<String, CommandLine> subcommands) 
     private static final int LABEL_COLUMNS = 32;
     private static final List<String> ACTIONS = words(
             "--create --start --pause --resume --stop --recover --delete --list --describe --receipt --plan --verify --check --operations --wait");
-    private static final List<String> SWITCHES = words(
-            "--broker-paths --truncate-local --from-scratch --recopy --accept-config --dry-run --force --failed --compacted --json --verbose");
+    private static final List<String> SWITCHES =
+            words("--broker-paths --truncate-local --from-scratch --recopy --accept-config --dry-run --force"
+                    + " --consistent --covered-offsets --latest-offsets --failed --compacted --json --verbose");
     private static final List<String> VALUED =
             words("--mirror-config --source --start-position --topics --exclude --timeout --watch --partitions"
-                    + " --from-offset --to-offset --rate --max-lag --bootstrap-server --command-config");
+                    + " --from-offset --to-offset --rate --max-lag --offset-gap --bootstrap-server --command-config");
 
     private static List<String> words(String text) {
         return List.of(text.split(" "));

@@ -55,6 +55,13 @@ public final class Answer {
         return this;
     }
 
+    /** Adds an alternative to the next command. */
+    public Answer orNext(String label, String command) {
+        next = Stream.concat(next.stream(), Stream.of(TerminalText.escape(label + ": " + command)))
+                .toList();
+        return this;
+    }
+
     /** @param reservedRows those that the caller needs for other output */
     public List<String> lines(int reservedRows) {
         List<String> lines = new ArrayList<>();

@@ -4,6 +4,7 @@ import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StoredFailover;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,10 +19,12 @@ public final class CutFacts {
 
     private CutFacts() {}
 
-    /** @param cut null if the mirror keeps none */
-    public static void addStatus(Answer answer, CutStatus cut) {
+    /** The cut and the stored failover are null if the mirror has none. */
+    public static void addStatus(Answer answer, CutStatus cut, StoredFailover stored) {
+        ChoiceFacts.add(answer, stored);
         if (cut != null) {
-            answer.fact(LABEL, cut.isProven() ? cut.age() + " old; failover --consistent goes back to it" : "none");
+            String command = StoredFailover.isConsistent(stored) ? "the failover" : "failover --consistent";
+            answer.fact(LABEL, cut.isProven() ? cut.age() + " old; " + command + " goes back to it" : "none");
         }
     }
 
@@ -42,11 +45,26 @@ public final class CutFacts {
                     "Truncation",
                     counted(offsets, "offset") + " (" + Numbers.bytes(sum(forecasts, "bytes")) + ") with "
                             + (plain == 0 ? "no plain records" : counted(plain, "plain record"))
-                            + ("false".equals(forecasts.get(0).values().get("salvage"))
-                                    ? "; NOT saved, because salvage is false"
-                                    : "; saved to salvage files first"));
+                            + salvage(forecasts.get(0)));
         }
         addPromise(answer, counted);
+    }
+
+    /** @param refusal the notice {@link StatusCode#CUT_DISCARDS_MUCH} */
+    public static void addBothCosts(Answer answer, Notice refusal) {
+        answer.fact(
+                "With the cut",
+                "transactions stay whole, but " + counted(number(refusal, "plainRecords"), "plain record") + " and "
+                        + counted(number(refusal, "commits"), "committed transaction")
+                        + ", counted per partition, are discarded" + salvage(refusal));
+        answer.fact("Without it", "these are kept, but the transactions among them can be torn or repeated");
+        answer.fact("Either way", "open transactions and records that were not copied are lost");
+    }
+
+    private static String salvage(Notice notice) {
+        return "false".equals(notice.values().get("salvage"))
+                ? "; NOT saved, because salvage is false"
+                : "; saved to salvage files first";
     }
 
     /** @param scope empty if all topics of the screen have reached the cut */

@@ -6,6 +6,7 @@ import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -14,11 +15,9 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The findings of an {@link Answer}. Each is printed once with its subjects, and however many there are of one kind, every other kind is shown, except a minor one. */
+/** The findings of an {@link Answer}. Each is printed once with its subjects, and is whole or omitted. Many of one kind hide no other kind. */
 public final class Findings {
     private static final int SHOWN_PER_KIND = 10;
-    private static final int SHORTENED_LINES = 3;
-    private static final String ELLIPSIS = " ...";
 
     /** @param notice null unless the text suggests a command, which is completed once all topics are known */
     private record Finding(String label, String text, Notice notice) {
@@ -76,12 +75,12 @@ public final class Findings {
         put(notice.code(), Finding.of("Warning: ", notice.text(), notice), null, null);
     }
 
-    /** Puts a kind first. Unless all findings fit, the summary replaces those of that kind, and is never shortened. */
+    /** Puts a kind first. Unless all findings fit, the summary replaces those of that kind, and is never omitted. */
     public void setUrgent(String kind, String summary) {
         summaries.put(kind, summary);
     }
 
-    /** Lets a kind give up its rows to the urgent ones. */
+    /** Puts a kind last. It gives up its rows to the urgent ones. */
     public void setMinor(String kind) {
         minor.add(kind);
     }
@@ -102,19 +101,19 @@ public final class Findings {
         }));
     }
 
-    /** Exceeds the rows only if the summaries and one line of each other kind do. */
+    /** Exceeds the rows only if the summaries do, or else the first finding. */
     List<String> lines(Screen screen, int rows) {
-        if (summaries.isEmpty()) {
-            return fit(screen, wrapKinds(screen, kinds.keySet().stream()), count(kinds.keySet()), rows);
-        }
         List<String> others = kinds.keySet().stream()
                 .filter(kind -> !summaries.containsKey(kind))
+                .sorted(Comparator.comparing(minor::contains))
                 .toList();
+        if (summaries.isEmpty()) {
+            return fit(screen, wrapKinds(screen, others.stream()), count(others), rows);
+        }
         List<String> whole = select(
                 wrapKinds(screen, Stream.concat(summaries.keySet().stream(), others.stream())),
                 count(kinds.keySet()),
-                SHOWN_PER_KIND,
-                Integer.MAX_VALUE);
+                SHOWN_PER_KIND);
         if (Answer.height(screen, whole) <= rows) {
             return whole;
         }
@@ -141,49 +140,30 @@ public final class Findings {
     }
 
     /** @param total includes the findings that are already left out */
-    private static List<String> fit(Screen screen, List<List<List<String>>> wrapped, int total, int rows) {
-        for (int perKind = SHOWN_PER_KIND; perKind > 0; perKind--) {
-            List<String> lines = select(wrapped, total, perKind, Integer.MAX_VALUE);
-            if (Answer.height(screen, lines) <= rows) {
-                return lines;
+    private List<String> fit(Screen screen, List<List<List<String>>> wrapped, int total, int rows) {
+        int perKind = SHOWN_PER_KIND;
+        int kindsShown = wrapped.size();
+        int kindsMin = summaries.isEmpty() ? 1 : 0;
+        List<String> lines = select(wrapped, total, perKind);
+        while (Answer.height(screen, lines) > rows && (perKind > 1 || kindsShown > kindsMin)) {
+            if (perKind > 1) {
+                perKind--;
+            } else {
+                kindsShown--;
             }
-        }
-        for (int linesEach = SHORTENED_LINES; linesEach > 1; linesEach--) {
-            List<String> lines = select(wrapped, total, 1, linesEach);
-            if (Answer.height(screen, lines) <= rows) {
-                return lines;
-            }
-        }
-        return select(wrapped, total, 1, 1);
-    }
-
-    private static List<String> select(List<List<List<String>>> wrapped, int total, int perKind, int linesEach) {
-        List<List<String>> shown =
-                wrapped.stream().flatMap(kind -> kind.stream().limit(perKind)).toList();
-        List<String> lines = new ArrayList<>();
-        shown.forEach(finding -> lines.addAll(shorten(finding, linesEach)));
-        int omitted = total - shown.size();
-        if (omitted > 0) {
-            lines.add("... and " + Numbers.count(omitted) + " more like these; see --verbose or --json");
-        } else if (shown.stream().anyMatch(finding -> finding.size() > linesEach)) {
-            lines.add("... long findings are shortened; see --verbose or --json");
+            lines = select(wrapped.subList(0, kindsShown), total, perKind);
         }
         return lines;
     }
 
-    /** Words of the last line make room for an ellipsis. A command is omitted as a whole, because a part of it would do something else. */
-    private static List<String> shorten(List<String> finding, int linesMax) {
-        if (finding.size() <= linesMax) {
-            return finding;
+    private static List<String> select(List<List<List<String>>> wrapped, int total, int perKind) {
+        List<List<String>> shown =
+                wrapped.stream().flatMap(kind -> kind.stream().limit(perKind)).toList();
+        List<String> lines = new ArrayList<>();
+        shown.forEach(lines::addAll);
+        if (total > shown.size()) {
+            lines.add("... and " + Numbers.of(total - shown.size(), "more finding") + "; see --verbose or --json");
         }
-        List<String> lines = new ArrayList<>(finding.subList(0, linesMax));
-        String last = lines.get(linesMax - 1);
-        int end = last.lastIndexOf(' ', last.length() - ELLIPSIS.length());
-        String kept = last.substring(0, Math.max(end, 1));
-        if (kept.chars().filter(c -> c == '`').count() % 2 == 1) {
-            kept = kept.substring(0, Math.max(kept.lastIndexOf('`') - 1, 1));
-        }
-        lines.set(linesMax - 1, kept + ELLIPSIS);
         return lines;
     }
 

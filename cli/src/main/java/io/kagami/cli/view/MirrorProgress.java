@@ -3,6 +3,7 @@ package io.kagami.cli.view;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
+import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CopyState;
 import io.kagami.protocol.status.Rank;
 import io.kagami.protocol.status.StatusCode;
@@ -144,13 +145,30 @@ public final class MirrorProgress {
                 .toList();
         int shown = Math.min(sorted.size(), limit);
         for (MirrorDescription mirror : sorted.subList(0, shown)) {
-            lines.addAll(TextFit.wrap("Source of " + mirror.mirror() + ": " + status(mirror), width, limit, unicode));
+            lines.addAll(source(mirror, width, limit));
         }
         if (shown < sorted.size()) {
             lines.add("... and " + Numbers.of(sorted.size() - shown, "more source")
                     + (connected(sorted.get(shown)) ? ", all connected" : ""));
         }
         return lines;
+    }
+
+    /** The state of the connection, and as many whole notes as fit. */
+    private List<String> source(MirrorDescription mirror, int width, int limit) {
+        String label = "Source of " + mirror.mirror() + ": ";
+        String text = label + status(mirror);
+        List<String> notes = mirror.health() == null
+                ? List.of()
+                : mirror.health().remarks(CommandContext.NONE).toList();
+        for (int shown = Math.min(notes.size() - 1, limit);
+                shown >= 0 && TextFit.wrap(text, width, limit + 1, unicode).size() > limit;
+                shown--) {
+            text = label + mirror.health().source().text()
+                    + notes.stream().limit(shown).map(note -> "; " + note).collect(Collectors.joining())
+                    + "; describe shows " + Numbers.of(notes.size() - shown, "more finding");
+        }
+        return TextFit.wrap(text, width, limit, unicode);
     }
 
     /** The summary, followed by the state of every source that has a problem. */

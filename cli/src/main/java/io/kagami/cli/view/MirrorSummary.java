@@ -20,7 +20,7 @@ import java.util.stream.Collectors;
 /** One mirror at a glance: its state, its topics by state and its worst lag. */
 public final class MirrorSummary {
     private static final int TOPIC_ROWS_MIN = 5;
-    /** Findings are shortened before fewer topics than these are shown. */
+    /** Findings are omitted before fewer topics than these are shown. */
     private static final int WORST_TOPICS_MIN = 3;
 
     private static final int NAME_COLUMNS_MIN = 16;

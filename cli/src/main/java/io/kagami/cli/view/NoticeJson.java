@@ -29,6 +29,7 @@ public final class NoticeJson {
             mirror.put("sourceState", of(health.source()));
             mirror.put("notes", of(health.notes()));
             CutFacts.putStatus(mirror, health.cut());
+            ChoiceFacts.put(mirror, health.failover());
         }
     }
 }

@@ -42,7 +42,7 @@ public enum FindingKind {
     LEDGER,
     /** Offsets below the log start offset of one cluster. */
     LOG_START,
-    /** A mirror config that is ignored. */
+    /** A mirror config that is ignored or recommended. */
     MIRROR_CONFIG,
     /** An ACL that the mirror's principal lacks on the source. */
     MISSING_ACL,

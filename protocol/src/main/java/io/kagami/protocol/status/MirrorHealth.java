@@ -46,6 +46,15 @@ public record MirrorHealth(
         this(source, notes, held, List.of(), null);
     }
 
+    /** Widens the loss of an ordinary failover to that of the stored one, which may go back to the cut. */
+    public FailoverLoss atRisk(FailoverLoss loss) {
+        if (!StoredFailover.isConsistent(failover) || cut == null || !cut.isProven()) {
+            return loss;
+        }
+        return new FailoverLoss(
+                -1, false, loss.records(), false, loss.windowMs() < 0 ? -1 : Math.max(loss.windowMs(), cut.ageMs()), 0);
+    }
+
     public boolean isConnected() {
         return source.is(StatusCode.CONNECTED);
     }

@@ -75,6 +75,7 @@ public enum Remedy {
     KEEP_CUT(
             "Set the mirror config failover.mode=consistent, and allow the mirror's principal READ on __consumer_offsets and __transaction_state"),
     CHOOSE_FAILOVER("Fail over with --consistent to discard them, or with --covered-offsets to keep them"),
+    STORE_MODE("Set the mirror config failover.mode=consistent"),
     STORE_OFFSET_GAP("If they do, set the mirror config failover.offset.gap=auto"),
     GIVE_OFFSET_GAP(
             "Give --offset-gap a number that exceeds what a partition of the source can have received, or none"),

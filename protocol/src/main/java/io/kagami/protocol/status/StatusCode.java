@@ -85,6 +85,7 @@ public enum StatusCode {
             "the cut would discard {span} of copied records: {plainRecords} plain records, and {commits} committed transactions, counted per partition."
                     + " A failover without the cut keeps them, but can tear or repeat transactions",
             Remedy.CHOOSE_FAILOVER),
+    CUT_NOT_CHOSEN("the mirror keeps a cut, but only a failover with --consistent uses it", Remedy.STORE_MODE),
     OFFSET_GAP_RECOMMENDED(
             "these groups commit offsets without joining, as Flink does, so they may resume from offsets of their own that a failover uses again: {groups}",
             Remedy.STORE_OFFSET_GAP),

@@ -8,24 +8,24 @@ import java.util.List;
  * overridden it.
  */
 public record StoredFailover(@Nullable String mode, @Nullable String offsetGap) {
-    public static final StoredFailover NONE = new StoredFailover(null, null);
 
-    /** What a failover or its dry run has taken from the configs. */
+    /** What a failover or its dry run has taken from the configs, or null for nothing. */
     public static StoredFailover of(List<Notice> notices) {
         return notices.stream()
                 .filter(notice -> notice.is(StatusCode.FAILOVER_STORED))
                 .map(notice -> new StoredFailover(
                         notice.values().get("mode"), notice.values().get("offsetGap")))
                 .findFirst()
-                .orElse(NONE);
+                .orElse(null);
     }
 
     public Notice toNotice() {
         return StatusCode.FAILOVER_STORED.of(text()).with("mode", mode).with("offsetGap", offsetGap);
     }
 
-    public boolean isConsistent() {
-        return "consistent".equals(mode);
+    /** @param stored may be null */
+    public static boolean isConsistent(StoredFailover stored) {
+        return stored != null && "consistent".equals(stored.mode);
     }
 
     /** The configs, as an operator sets them. */

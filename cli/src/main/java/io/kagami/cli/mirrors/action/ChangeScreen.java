@@ -2,6 +2,7 @@ package io.kagami.cli.mirrors.action;
 
 import io.kagami.cli.Shell;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.Numbers;
@@ -15,6 +16,7 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
@@ -128,6 +130,7 @@ public record ChangeScreen(MirrorResponse response) {
         if (!refused().isEmpty()) {
             answer.verdict(failure + " " + counted(refused()));
         }
+        addChoice(answer);
         addTruncation(answer);
         Findings findings = answer.findings();
         findings.concern(response.topics().stream().map(TopicResult::topic).toList());
@@ -135,6 +138,11 @@ public record ChangeScreen(MirrorResponse response) {
         addWarnings(findings, notice -> true);
         addNotes(findings, accepted());
         return answer;
+    }
+
+    /** Adds what a failover has taken from the mirror's configs. */
+    public void addChoice(Answer answer) {
+        ChoiceFacts.add(answer, StoredFailover.of(response.notices()));
     }
 
     private void addTruncation(Answer answer) {
@@ -182,7 +190,7 @@ public record ChangeScreen(MirrorResponse response) {
         List<String> withoutCode = new ArrayList<>(response.warnings());
         for (Notice notice : response.notices()) {
             withoutCode.remove(notice.text());
-            if (shown.test(notice)) {
+            if (shown.test(notice) && !notice.is(StatusCode.FAILOVER_STORED)) {
                 findings.addWarning(notice);
             }
         }

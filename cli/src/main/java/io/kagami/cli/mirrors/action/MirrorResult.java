@@ -1,6 +1,7 @@
 package io.kagami.cli.mirrors.action;
 
 import io.kagami.cli.Shell;
+import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.Json;
 import io.kagami.cli.view.LossTable;
@@ -19,6 +20,7 @@ import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -140,9 +142,12 @@ public record MirrorResult(
     private List<String> warnings(MirrorResponse response) {
         Map<String, String> completed = new HashMap<>();
         response.notices().forEach(notice -> completed.put(notice.text(), notice.text(context())));
-        return response.warnings().stream()
-                .map(warning -> completed.getOrDefault(warning, warning))
-                .map(warning -> "Warning: " + Printable.text(warning))
+        return Stream.concat(
+                        Stream.ofNullable(json ? null : StoredFailover.of(response.notices()))
+                                .map(stored -> "The stored choice is " + Printable.text(stored.text()) + "."),
+                        response.warnings().stream()
+                                .map(warning -> completed.getOrDefault(warning, warning))
+                                .map(warning -> "Warning: " + Printable.text(warning)))
                 .toList();
     }
 
@@ -251,6 +256,7 @@ public record MirrorResult(
                                 response.notices().stream(),
                                 response.topics().stream().flatMap(topic -> topic.causes().stream()))
                         .toList());
+        ChoiceFacts.put(map, StoredFailover.of(response.notices()));
         map.put("topics", results);
         map.put("warnings", response.warnings());
         if (!response.notices().isEmpty()) {

@@ -45,6 +45,9 @@ public abstract class PreviewedAction extends TopicsAction {
         return "Proceed with the " + spec.name();
     }
 
+    /** Receives the preview before the prompt is worded. */
+    protected void onPreview(MirrorResponse preview) {}
+
     /** The screen for a dry run, without the next command. */
     protected Answer forecast(MirrorResponse response) {
         ChangeScreen change = new ChangeScreen(response);
@@ -84,6 +87,7 @@ public abstract class PreviewedAction extends TopicsAction {
                         "--timeout",
                         "--off",
                         "--force",
+                        "--covered-offsets",
                         "--latest-offsets",
                         "--consistent",
                         "--offset-gap",
@@ -121,6 +125,7 @@ public abstract class PreviewedAction extends TopicsAction {
             if (preview.filter(this::isFutile).isPresent()) {
                 return report(result, preview.get());
             }
+            preview.ifPresent(this::onPreview);
             confirm(result, preview);
             confirmed = preview.filter(this::hasScreen);
         }

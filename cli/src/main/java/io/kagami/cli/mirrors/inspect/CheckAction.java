@@ -6,6 +6,7 @@ import io.kagami.cli.mirrors.action.MirrorAction;
 import io.kagami.cli.mirrors.report.MirrorRows;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.FindingLines;
 import io.kagami.cli.view.Json;
@@ -86,14 +87,16 @@ public final class CheckAction extends MirrorAction {
         Answer answer = check.answer(screen, mirror, maxLag(), described);
         String topics = (selection.topics().isEmpty() ? " --topics all" : "") + given("--topics", "--exclude");
         if (check.isOutage()) {
-            // The cut covers all topics or none.
+            // A selection may split the transactions of the cut.
             boolean consistent = checked.cut() != null && checked.cut().isProven() && topics.equals(" --topics all");
             return answer.next(
                     "If the source is lost",
                     suggest(
                             "failover",
                             name,
-                            topics + (consistent ? " --consistent" : "") + (check.hasProblems() ? " --dry-run" : "")));
+                            topics
+                                    + (consistent ? ChoiceFacts.cutFlag(checked.failover()) : "")
+                                    + (check.hasProblems() ? " --dry-run" : "")));
         }
         return check.hasProblems()
                 ? answer.next(suggest("describe", name, given("--topics", "--exclude")))
@@ -130,6 +133,7 @@ public final class CheckAction extends MirrorAction {
             map.put("maxLagMs", maxLagMs);
             map.put("offsetsAgeMs", checked.offsetsAgeMs() == null ? null : Json.known(checked.offsetsAgeMs()));
             CutFacts.putStatus(map, checked.cut());
+            ChoiceFacts.put(map, checked.failover());
             map.put("findings", FindingLines.json(checked.findings()));
             lines.add(Json.write(map));
         } else {
@@ -146,6 +150,9 @@ public final class CheckAction extends MirrorAction {
             }
             if (checked.cut() != null && checked.cut().isProven()) {
                 lines.add("The consistent cut is " + checked.cut().age() + " old.");
+            }
+            if (checked.failover() != null) {
+                lines.add("The stored choice is " + checked.failover().text() + ".");
             }
             lines.addAll(FindingLines.section("Reasons", checked.findings(), Severity.ERROR, context()));
             lines.addAll(FindingLines.section("Warnings", checked.findings(), Severity.WARNING, context()));

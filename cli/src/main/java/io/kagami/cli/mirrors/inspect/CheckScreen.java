@@ -80,7 +80,7 @@ final class CheckScreen {
                     LossFacts.records(loss) + (hasProblems() ? "; the problems below may add to that" : ""));
         }
         LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()));
-        CutFacts.addStatus(answer, checked.cut());
+        CutFacts.addStatus(answer, checked.cut(), checked.failover());
         source.ifPresent(state ->
                 answer.fact("Source", Outage.cause(state, screen.context().get())));
         return withFindings(answer);

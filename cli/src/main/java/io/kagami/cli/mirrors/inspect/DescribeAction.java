@@ -11,6 +11,7 @@ import io.kagami.cli.mirrors.report.MirrorScreen;
 import io.kagami.cli.mirrors.report.PushRows;
 import io.kagami.cli.option.TopicOptions;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.ChoiceFacts;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.Table;
@@ -121,7 +122,14 @@ public final class DescribeAction extends MirrorAction {
             } else if (described.hasFailedOver()) {
                 answer.next(suggest("receipt", List.of(name), topics));
             } else if (described.offersCut() && topics.isEmpty()) {
-                answer.next("If the source is lost", suggest("failover", List.of(name), " --topics all --consistent"));
+                answer.next(
+                        "If the source is lost",
+                        suggest(
+                                "failover",
+                                List.of(name),
+                                " --topics all"
+                                        + ChoiceFacts.cutFlag(
+                                                mirrors.get(i).health().failover())));
             } else if (described.isMirroring()) {
                 answer.next(suggest("check", List.of(name), topics));
             }
@@ -161,9 +169,16 @@ public final class DescribeAction extends MirrorAction {
     }
 
     private void printRemarks(MirrorDescription described, Predicate<String> shown) {
-        List<String> remarks = new ArrayList<>(MirrorRows.remarks(described, context()));
+        List<String> remarks = new ArrayList<>(MirrorRows.remarks(described, context(), screen.live()));
         remarks.addAll(new ForwardRows(MirrorRows.only(List.of(described), shown, failed))
                 .remarks(context().withMirror(described.mirror())));
+        if (failed && isConcise() && !remarks.isEmpty()) {
+            Answer notes = new Answer(screen).verdict("Notes on mirror " + described.mirror() + ":");
+            remarks.forEach(remark -> notes.findings().add(remark, null, remark));
+            screen.err().println();
+            notes.lines(screen.size().get().rows() / 2).forEach(screen.err()::println);
+            return;
+        }
         for (String remark : remarks) {
             printNote("Mirror " + described.mirror() + ": " + Printable.text(remark));
         }

@@ -65,9 +65,10 @@ public final class ListAction extends MirrorAction {
                                         listing.sourceStatus(),
                                         listing.health(),
                                         context().withMirror(listing.mirror()))
-                                : MirrorRows.status(summary.description(), context()))
+                                        .stream()
+                                : MirrorRows.status(summary.description(), context(), screen.live()).stream())
                         .map(status -> "Mirror " + listing.mirror() + ": " + Printable.text(status))
-                        .ifPresent(this::printNote);
+                        .forEach(this::printNote);
             }
         }
         return Shell.DONE;

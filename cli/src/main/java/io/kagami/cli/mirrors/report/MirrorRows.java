@@ -278,13 +278,16 @@ public final class MirrorRows {
     }
 
     /** What an operator should know beside the table, a line each. */
-    public static List<String> remarks(MirrorDescription mirror, CommandContext connection) {
+    public static List<String> remarks(MirrorDescription mirror, CommandContext connection, boolean terminal) {
         CommandContext context = connection.withMirror(mirror.mirror());
         List<String> remarks = new ArrayList<>();
-        status(mirror, context).ifPresent(remarks::add);
+        remarks.addAll(status(mirror, context, terminal));
         oldEnds(mirror).ifPresent(remarks::add);
         remarks.addAll(leftOut(mirror));
         remarks.addAll(drains(mirror));
+        Optional.ofNullable(mirror.health())
+                .map(MirrorHealth::failover)
+                .ifPresent(stored -> remarks.add(stored.toNotice().text()));
         Optional.ofNullable(mirror.health()).map(MirrorHealth::cut).ifPresent(cut -> {
             if (cut.isProven()) {
                 remarks.add("the consistent cut is " + cut.age() + " old");
@@ -319,12 +322,21 @@ public final class MirrorRows {
         return kinds.isEmpty() ? Optional.empty() : Optional.of("the loss ledger has entries (" + kinds + ")");
     }
 
-    /** After a failover of all topics, the connection to the source is no concern. */
-    public static Optional<String> status(MirrorDescription mirror, CommandContext connection) {
+    /** One line for a pipe, and one for each note in a terminal. After a failover of all topics, the connection to the source is no concern. */
+    public static List<String> status(MirrorDescription mirror, CommandContext connection, boolean terminal) {
         CommandContext context = connection.withMirror(mirror.mirror());
-        return mirror.health() != null && new MirrorSummary(mirror).hasFailedOver()
-                ? mirror.health().remarks(context).reduce((first, second) -> first + "; " + second)
-                : status(mirror.sourceStatus(), mirror.health(), context);
+        MirrorHealth health = mirror.health();
+        boolean failedOver = new MirrorSummary(mirror).hasFailedOver();
+        if (health == null || !(terminal || failedOver)) {
+            return status(mirror.sourceStatus(), health, context).stream().toList();
+        }
+        List<String> notes = Stream.concat(
+                        failedOver || health.isConnected()
+                                ? Stream.empty()
+                                : Stream.of(health.source().text(context)),
+                        health.remarks(context))
+                .toList();
+        return terminal || notes.isEmpty() ? notes : List.of(String.join("; ", notes));
     }
 
     /** Empty if all is well. A broker of an earlier release sends only the text, which is then always shown. */

@@ -63,7 +63,7 @@ public final class MirrorScreen {
         addRisk(answer, lastCopies.tailRecords());
         if (isMirroring()) {
             LossFacts.addOffsets(answer, Stream.ofNullable(health.offsetsAgeMs()));
-            CutFacts.addStatus(answer, health.cut());
+            CutFacts.addStatus(answer, health.cut(), health.failover());
         }
         Map<String, FailoverLoss> lost = new LinkedHashMap<>();
         topics.stream()

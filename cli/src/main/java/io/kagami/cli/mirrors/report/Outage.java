@@ -77,6 +77,7 @@ public final class Outage {
                 .filter(topic -> !topic.hasFailedOver())
                 .map(TopicSummary::loss)
                 .toList());
-        return new FailoverLoss(-1, false, loss.records(), loss.exact() && !outage, loss.windowMs(), 0);
+        FailoverLoss known = new FailoverLoss(-1, false, loss.records(), loss.exact() && !outage, loss.windowMs(), 0);
+        return mirror.health() == null ? known : mirror.health().atRisk(known);
     }
 }

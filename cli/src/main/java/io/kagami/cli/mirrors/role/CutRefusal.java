@@ -2,6 +2,7 @@ package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.mirrors.action.ChangeScreen;
 import io.kagami.cli.view.Answer;
+import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
@@ -9,6 +10,7 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.UnaryOperator;
 
 /** The screen for a consistent failover that was refused as a whole. The response repeats the cause for each topic. */
 record CutRefusal(MirrorResponse response, Notice cause) {
@@ -30,10 +32,21 @@ record CutRefusal(MirrorResponse response, Notice cause) {
                 || (topic.loss() != null && !ChangeScreen.has(topic, StatusCode.ALREADY_STOPPED));
     }
 
-    /** The screen, without the next command. */
-    Answer answer(Screen screen) {
-        Answer answer = new Answer(screen).verdict("A consistent failover is not possible, so no topic is stopped.");
-        answer.findings().add(null, cause);
+    /** @param failover the same command with other flags for its mode, each preceded by a space */
+    Answer answer(Screen screen, UnaryOperator<String> failover) {
+        Answer answer = new Answer(screen);
+        new ChangeScreen(response).addChoice(answer);
+        if (cause.is(StatusCode.CUT_DISCARDS_MUCH)) {
+            answer.verdict("The cut would discard " + cause.values().get("span")
+                            + " of copied records, so no topic is stopped.")
+                    .verdict("Choose the failover with a flag.")
+                    .next("With the cut", failover.apply(" --consistent"));
+            CutFacts.addBothCosts(answer, cause);
+        } else {
+            answer.verdict("A consistent failover is not possible, so no topic is stopped.");
+            answer.findings().add(null, cause);
+        }
+        answer.orNext("Without the cut", failover.apply(" --covered-offsets"));
         List<TopicResult> others = response.topics().stream()
                 .filter(topic -> !topic.causes().contains(cause))
                 .toList();

@@ -2,10 +2,13 @@ package io.kagami.cli.mirrors.role;
 
 import io.kagami.cli.connection.Clusters;
 import io.kagami.cli.view.Screen;
+import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicsRequest;
+import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
@@ -17,7 +20,8 @@ import picocli.CommandLine.TypeConversionException;
         customSynopsis = "kagami mirrors failover NAME --topics TOPICS [OPTIONS]",
         description = {
             "Stop mirroring now and make the topics writable.",
-            "Works while the source is down. Records that are not mirrored yet are lost, so use 'kagami mirrors drain' if the source is up."
+            "Works while the source is down. Records that are not mirrored yet are lost, so use 'kagami mirrors drain' if the source is up.",
+            "The mirror configs failover.mode and failover.offset.gap choose the failover, and flags override them."
         },
         footer = {
             "  kagami mirrors failover prod --topics all",
@@ -25,6 +29,7 @@ import picocli.CommandLine.TypeConversionException;
         })
 public final class FailoverAction extends StopAction {
     private static final long AUTO = -1;
+    private static final long NONE = 0;
 
     @Option(
             names = "--force",
@@ -34,9 +39,14 @@ public final class FailoverAction extends StopAction {
 
     @Option(
             names = "--consistent",
-            description =
-                    "Go back to the cut, so that exactly-once applications stay exact. Needs failover.consistent=true and all topics.")
+            description = "Go back to the cut, so that exactly-once applications stay exact. The mirror must keep one.")
     private boolean consistent;
+
+    @Option(
+            names = "--covered-offsets",
+            description =
+                    "Use no cut, and set the groups back to offsets whose output is mirrored. The default of failover.mode.")
+    private boolean coveredOffsets;
 
     @Option(
             names = "--latest-offsets",
@@ -49,19 +59,24 @@ public final class FailoverAction extends StopAction {
             paramLabel = "N",
             converter = OffsetGapConverter.class,
             description =
-                    "Skip N offsets above the source's end, for consumers that store their own, such as Flink. 'auto' estimates N.")
+                    "Skip N offsets above the source's end, for consumers that store their own, such as Flink. 'auto' estimates N; 'none' skips none.")
     private Long offsetGap;
+
+    /** Whether the mirror's configs choose the cut; null until a preview has told. */
+    private Boolean storesCut;
 
     static final class OffsetGapConverter implements ITypeConverter<Long> {
         @Override
         public Long convert(String value) {
             if (value.equals("auto")) {
                 return AUTO;
+            } else if (value.equals("none")) {
+                return NONE;
             }
             long offsets = value.matches("\\d{1,15}") ? Long.parseLong(value) : -1;
             if (offsets < 1 || offsets > MirrorTopicsRequest.OFFSET_GAP_MAX) {
                 throw new TypeConversionException(
-                        "expected auto, or a number from 1 to " + MirrorTopicsRequest.OFFSET_GAP_MAX);
+                        "expected none, auto, or a number from 1 to " + MirrorTopicsRequest.OFFSET_GAP_MAX);
             }
             return offsets;
         }
@@ -80,33 +95,70 @@ public final class FailoverAction extends StopAction {
         if (consistent) {
             options.add("consistent");
         }
-        if (offsetGap != null) {
+        if (offsetGap != null && offsetGap != NONE) {
             options.add("offset-gap");
         }
         return options;
     }
 
+    private long modes() {
+        return Stream.of(consistent, coveredOffsets, latestOffsets)
+                .filter(given -> given)
+                .count();
+    }
+
+    @Override
+    protected int run() {
+        // An earlier broker would ignore this flag, but refuses the other two together.
+        require(
+                !coveredOffsets || modes() == 1,
+                "give only one of --consistent, --covered-offsets and --latest-offsets");
+        return super.run();
+    }
+
+    @Override
+    protected void onPreview(MirrorResponse preview) {
+        if (preview.errorCode() == 0) {
+            storesCut = StoredFailover.isConsistent(StoredFailover.of(preview.notices()));
+        }
+    }
+
+    private boolean goesToCut() {
+        return consistent || Boolean.TRUE.equals(storesCut);
+    }
+
     @Override
     protected String question() {
-        return consistent ? "Truncate to the cut and fail over" : super.question();
+        return goesToCut() ? "Truncate to the cut and fail over" : super.question();
     }
 
     @Override
     protected MirrorTopicsRequest request(List<String> options) {
+        List<String> overrides = new ArrayList<>();
+        if (coveredOffsets) {
+            overrides.add("covered-offsets");
+        }
+        if (offsetGap != null && offsetGap == NONE) {
+            overrides.add("no-offset-gap");
+        }
         return super.request(options)
-                .withOffsetGap(offsetGap == null || offsetGap == AUTO ? null : offsetGap)
+                .withOverrides(overrides)
+                .withOffsetGap(offsetGap == null || offsetGap == AUTO || offsetGap == NONE ? null : offsetGap)
                 .withLatestOffsets(latestOffsets);
     }
 
     @Override
     protected Optional<String> consequence() {
-        if (consistent) {
+        if (goesToCut()) {
             return Optional.of(
                     "Mirroring stops, the logs are truncated to the consistent cut, and the topics become writable. "
                             + "Records beyond the cut, also plain ones, and records that are not mirrored yet will be missing on the destination.");
         }
         return Optional.of(
                 "Mirroring stops and the topics become writable. Records that are not mirrored yet will be missing on the destination. "
-                        + "If a topic is forwarded, its producers on Kagami keep running, and their records no longer reach the source.");
+                        + "If a topic is forwarded, its producers on Kagami keep running, and their records no longer reach the source."
+                        + (storesCut == null && modes() == 0
+                                ? " If the mirror has failover.mode=consistent, the logs are also truncated to its cut."
+                                : ""));
     }
 }

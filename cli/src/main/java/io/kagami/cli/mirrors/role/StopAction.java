@@ -30,13 +30,9 @@ abstract class StopAction extends OperationAction {
     }
 
     private Optional<Answer> refusedCut(MirrorResponse response) {
-        return CutRefusal.of(response).map(refusal -> refusal.answer(screen)
-                .next(
-                        "Without the cut",
-                        suggest(
-                                "failover",
-                                List.of(mirror),
-                                given("--topics", "--exclude", "--force", "--offset-gap"))));
+        String kept = given("--topics", "--exclude", "--force", "--offset-gap");
+        return CutRefusal.of(response)
+                .map(refusal -> refusal.answer(screen, flags -> suggest("failover", List.of(mirror), kept + flags)));
     }
 
     @Override

@@ -70,6 +70,7 @@ final class StopPreview {
         if (!change.refused().isEmpty()) {
             answer.verdict("It would be refused for " + ChangeScreen.counted(change.refused()));
         }
+        change.addChoice(answer);
         if (!stopped.isEmpty() && !lacksQuorum()) {
             addCost(answer, stopped, !blocked.isEmpty());
         }

@@ -55,6 +55,7 @@ public record StopResult(ChangeScreen change, String noun) {
         if (change.hasMissedCut()) {
             answer.verdict(CutFacts.MISSED);
         }
+        change.addChoice(answer);
         change.addRefusals(answer.findings());
         // The receipts have the details of the cut.
         change.addWarnings(answer.findings(), notice -> Stream.of(

@@ -40,7 +40,7 @@ class RowsTest {
         MirrorDescription mirror = Described.connected("m", List.of(topic));
         assertThat(lines(MirrorRows.describe(MirrorRows.rows(List.of(mirror)))))
                 .contains("m t 0 9 9 ? MIRRORING", "m t 1 9 9 - STOPPED");
-        assertThat(MirrorRows.remarks(mirror, CommandContext.NONE))
+        assertThat(MirrorRows.remarks(mirror, CommandContext.NONE, false))
                 .containsExactly(
                         "the lag of 1 partition is unknown: SOURCE-OFFSET was last measured up to 118.7 s ago");
     }
@@ -57,7 +57,7 @@ class RowsTest {
                 partition(0, "MIRRORING"),
                 Described.partition(1, "MIRRORING", 0, 9, 0, 9, -1, -1, -1, 900, 0, 0, null),
                 Described.partition(2, "UNKNOWN", -1, -1, -1, -1, -1, -1, -1, -1, -1, 0, null));
-        assertThat(MirrorRows.remarks(mirror, CommandContext.NONE))
+        assertThat(MirrorRows.remarks(mirror, CommandContext.NONE, false))
                 .singleElement()
                 .asString()
                 .startsWith("the lag of 3 partitions is unknown");
@@ -72,7 +72,7 @@ class RowsTest {
                 Described.partition(1, "MIRRORING", 0, 9, 0, 9, 0, 0, 0, 1, 0, 0, null));
         List<MirrorRows.Row> rows = MirrorRows.rows(List.of(mirror));
         assertThat(lines(MirrorRows.describe(rows))).contains("m t 0 9 9 0 MIRRORING 2-6", "m t 1 9 9 0 MIRRORING -");
-        assertThat(MirrorRows.remarks(mirror, CommandContext.NONE))
+        assertThat(MirrorRows.remarks(mirror, CommandContext.NONE, false))
                 .satisfiesExactly(
                         total -> assertThat(total).contains("latest left out 5 offsets in 1 partition"),
                         warning -> assertThat(warning).contains("missing from 1 compacted topic: t;"));

@@ -59,6 +59,7 @@ public final class SourceInspection {
     private final Map<AclOperation, List<String>> denied = new EnumMap<>(AclOperation.class);
     private final SortedSet<String> groups = new TreeSet<>();
     private final Map<String, SourceGroups.Unsupported> unsupported = new TreeMap<>();
+    private final SortedSet<String> standalone = new TreeSet<>();
     private final Set<String> deadLettering = new TreeSet<>();
     private final List<PatternMatch> matches = new ArrayList<>();
     private final List<Notice> warnings = new ArrayList<>();
@@ -77,6 +78,7 @@ public final class SourceInspection {
      * @param denied the needed topics on which the mirror's principal lacks an operation
      * @param aclsKnown false if the source did not report the principal's operations
      * @param cutProblems the internal topics that a consistent cut needs and cannot read
+     * @param standaloneGroups those that have offsets, but never had a member
      */
     public record Result(
             SourceCheck check,
@@ -85,7 +87,8 @@ public final class SourceInspection {
             Map<AclOperation, List<String>> denied,
             boolean aclsKnown,
             List<Notice> unsupportedGroups,
-            List<Notice> cutProblems) {}
+            List<Notice> cutProblems,
+            List<String> standaloneGroups) {}
 
     /** @param needed the topics whose ACLs are checked */
     public SourceInspection(
@@ -180,6 +183,9 @@ public final class SourceInspection {
                 listing -> {
                     listing.groups().forEach(group -> {
                         groups.add(group.groupId());
+                        if (group.protocolType().isEmpty()) {
+                            standalone.add(group.groupId());
+                        }
                         SourceGroups.Unsupported.of(group).ifPresent(type -> unsupported.put(group.groupId(), type));
                     });
                     unlistedBrokers -= listing.error() == Errors.NONE ? 1 : 0;
@@ -268,7 +274,8 @@ public final class SourceInspection {
                                         .stream(),
                                 UnsupportedGroups.deadLetterQueues(deadLettering).stream())
                         .toList(),
-                withoutCut));
+                withoutCut,
+                List.copyOf(standalone)));
     }
 
     /** @param names null if the source has not listed them */

@@ -12,6 +12,7 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.config.DestinationConfigs;
 import io.kagami.mirror.core.config.EffectiveConfigs;
+import io.kagami.mirror.core.stop.FailoverChoice;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.source.RemoteSizes;
@@ -256,6 +257,7 @@ public final class StartPlan {
         if (started.isEmpty() && findings.stream().noneMatch(finding -> finding.severity() == Severity.ERROR)) {
             add(Severity.ERROR, FindingKind.NO_MATCH, null, StatusCode.NOTHING_TO_MIRROR.of());
         }
+        recommendFailover(inspected.standaloneGroups());
         compareConfigs(started);
         checkReplicas(started);
         List<Integer> reachable = metadata.nodes().keySet().stream()
@@ -273,6 +275,21 @@ public final class StartPlan {
                                         .map(metadata.topics()::get)
                                         .toList(),
                                 local -> RemoteSizes.add(source, configs, local, this::respond))));
+    }
+
+    /** Groups that are not synced count too, because such a consumer does not need its group's offsets. */
+    private void recommendFailover(List<String> standaloneGroups) {
+        FailoverChoice stored = mirror.config().failover();
+        if (stored.mode() == null && mirror.config().keepsCut()) {
+            add(Severity.WARNING, FindingKind.MIRROR_CONFIG, null, StatusCode.CUT_NOT_CHOSEN.of());
+        }
+        if (stored.offsetGap() == null && !standaloneGroups.isEmpty()) {
+            add(
+                    Severity.WARNING,
+                    FindingKind.MIRROR_CONFIG,
+                    null,
+                    StatusCode.OFFSET_GAP_RECOMMENDED.of(Texts.some(standaloneGroups)));
+        }
     }
 
     private void recommendCut(List<String> started, List<Integer> reachable, Runnable then) {

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.core.stop.FailoverChoice;
+import io.kagami.mirror.core.stop.OffsetGap;
 import io.kagami.mirror.credentials.MirrorCredentials;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.protocol.security.ClientSecurity;
@@ -114,6 +116,38 @@ class ConfigAdmissionTest {
         assertThat(mixed.admit("m", stored, Map.of("throttle.rate", "100000"), false)
                         .changes())
                 .hasSize(1);
+    }
+
+    @Test
+    void theStoredFailoverIsRefusedUntilAllNodesAreUpgraded() {
+        ConfigAdmission mixed = new ConfigAdmission(credentials, feature -> feature.metadataVersion() < 7);
+        for (Map<String, String> change :
+                List.of(Map.of("failover.mode", "covered"), Map.of("failover.offset.gap", "none"))) {
+            assertThat(admission.admit("m", stored, change, false).changes()).isEqualTo(change);
+            assertThatThrownBy(() -> mixed.admit("m", stored, change, false)).isInstanceOf(Refused.class);
+        }
+        assertThat(mixed.admit("m", stored, Map.of("failover.consistent", "true"), false)
+                        .changes())
+                .hasSize(1);
+    }
+
+    @Test
+    void aStoredFailoverMustBeValidAndAgreeWithTheCut() {
+        Map<String, String> typed = Map.of("failover.mode", " Consistent ", "failover.offset.gap", "AUTO ");
+        MirrorConfig config = admission.admit("m", stored, typed, false).config();
+        assertThat(config.failover()).isEqualTo(new FailoverChoice(FailoverChoice.Mode.CONSISTENT, OffsetGap.AUTO));
+        assertThat(List.of(config.keepsCut(), MirrorConfig.keepsCut(typed))).containsOnly(true);
+
+        for (String key : typed.keySet()) {
+            for (String value : List.of("", "0", "-1", "true", "1,000", "1e6", "100000000001", "9".repeat(30))) {
+                assertThatThrownBy(() -> alter(Map.of(key, value)))
+                        .isInstanceOf(Refused.class)
+                        .hasMessageStartingWith(key);
+            }
+        }
+        assertThatThrownBy(() -> alter(Map.of("failover.mode", "consistent", "failover.consistent", "FALSE")))
+                .isInstanceOf(Refused.class)
+                .hasMessageStartingWith("failover.consistent");
     }
 
     @Test
