@@ -337,6 +337,7 @@ final class Scenario {
             causes.add(StatusCode.CUT_FORECAST
                     .of(cut().age(), 4, 40, 9_000, shared ? 12 : 0)
                     .with("ageMs", CUT_AGE_MS)
+                    .with("lostCommits", shared ? 4 : 0)
                     .with("salvage", true));
             loss = new FailoverLoss(-1, false, 40, false, CUT_AGE_MS, 0);
         }
@@ -383,8 +384,14 @@ final class Scenario {
                 .mapToObj(i ->
                         """
                         {"partition":%d,"lastMirroredOffset":5000,"endOffset":5001,"sourceEndOffset":5000,"recordsBehind":%d,
-                         "sourceEndAgeMs":%d,"msBehind":%d,"sourceSilent":%b,"aborted":[]}"""
-                                .formatted(i, recordsBehind(), behindMs(), behindMs(), dead))
+                         "sourceEndAgeMs":%d,"msBehind":%d,"sourceSilent":%b,"aborted":[]%s}"""
+                                .formatted(
+                                        i,
+                                        recordsBehind(),
+                                        behindMs(),
+                                        behindMs(),
+                                        dead,
+                                        kind.reachesCut() ? ",\"truncated\":{\"offsets\":10,\"salvaged\":true}" : ""))
                 .collect(Collectors.joining(","));
         String cut =
                 switch (kind) {
@@ -393,13 +400,9 @@ final class Scenario {
                     case MISSED_CUT -> "\"cutMissed\":true,";
                     default -> "";
                 };
-        Notice difference = kind == Kind.MISSED_CUT
-                ? StatusCode.CUT_MISSED
-                        .of()
-                        .with(
-                                "reason",
-                                StatusCode.CUT_LOG_TRUNCATED.of("orders-1").cause())
-                : StatusCode.OFFSETS_OUTDATED.of();
+        Notice difference = StatusCode.CUT_MISSED
+                .of()
+                .with("reason", StatusCode.CUT_LOG_TRUNCATED.of("orders-1").cause());
         return """
                 {%s"mirror":"prod","topic":"%s","stoppedAtMs":%d,"drained":%b,"offsetsAgeMs":%d,"differences":[%s],"partitions":[%s]}"""
                 .formatted(
@@ -408,7 +411,7 @@ final class Scenario {
                         STOPPED_AT_MS,
                         drain,
                         dead ? 83_000 : offsetsAgeMs(),
-                        dead && !kind.reachesCut() ? '"' + difference.text() + '"' : "",
+                        kind == Kind.MISSED_CUT ? '"' + difference.text() + '"' : "",
                         rows);
     }
 }

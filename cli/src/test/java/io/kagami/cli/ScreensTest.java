@@ -258,6 +258,8 @@ class ScreensTest {
                         true,
                         "commits",
                         12L,
+                        "lostCommits",
+                        4L,
                         "offsets",
                         120L,
                         "bytes",
@@ -658,5 +660,19 @@ class ScreensTest {
         assertThat(run(shell, command + " --dry-run")).isZero();
         assertThat(shell.out()).endsWith(command + "\n");
         assertThat(run(shell, command + " --consistent")).isEqualTo(2);
+    }
+
+    @Test
+    void aBlockedFailoverFailsItsDryRunAndCanStillBeConfirmed() {
+        new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
+        Notice forecast = new StopForecast(1, FailoverLoss.UNKNOWN, 0L, Map.of()).toNotice("");
+        Notice blocked = StatusCode.STOP_BLOCKED.of("orders-0 has no leader");
+        shell.cluster.dryRun = CompletableFuture.completedFuture(new MirrorResponse(
+                (short) 0, null, List.of(TopicResult.of("orders", Errors.NONE, blocked, forecast)), List.of()));
+        assertThat(run(shell, "failover prod --topics all --dry-run")).isOne();
+        assertThat(shell.out()).containsOnlyOnce(blocked.text()).doesNotContain("is possible");
+
+        shell.keyboard = question -> "y";
+        assertThat(run(shell, "failover prod --topics all")).isZero();
     }
 }

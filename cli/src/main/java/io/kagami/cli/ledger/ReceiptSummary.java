@@ -10,8 +10,10 @@ import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
 import io.kagami.cli.wire.Wire;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.FailoverLoss;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.LongSummaryStatistics;
@@ -21,7 +23,7 @@ import java.util.function.Predicate;
 
 /** The failover receipts of a mirror for a terminal: the total loss, the largest losses, and each difference once. */
 public final class ReceiptSummary {
-    private record Note(String kind, String topic, String text) {}
+    private record Note(String kind, String topic, String text, Consequence consequence) {}
 
     private final Map<String, FailoverLoss> losses = new LinkedHashMap<>();
     private final List<Note> notes = new ArrayList<>();
@@ -31,6 +33,7 @@ public final class ReceiptSummary {
     private final Map<String, Map<?, ?>> cuts = new LinkedHashMap<>();
 
     private boolean cutMissed;
+    private final List<Map<?, ?>> truncations = new ArrayList<>();
     private final List<Map<?, ?>> gaps = new ArrayList<>();
 
     /** @param receipts by topic; not empty */
@@ -45,10 +48,13 @@ public final class ReceiptSummary {
                     .filter(each -> each.get("remark") != null)
                     .map(each -> each.get("remark").toString())
                     .distinct()
-                    .forEach(remark -> notes.add(new Note("remark", topic, remark)));
+                    .forEach(remark -> notes.add(new Note("remark", topic, remark, Consequence.LOSES)));
             for (Map<?, ?> partition : partitions) {
                 if (partition.get("offsetGap") instanceof Map<?, ?> gap) {
                     gaps.add(gap);
+                }
+                if (partition.get("truncated") instanceof Map<?, ?> truncated) {
+                    truncations.add(truncated);
                 }
             }
             times.accept(number(receipt, "stoppedAtMs"));
@@ -59,10 +65,22 @@ public final class ReceiptSummary {
                 agesMs.add(ageMs);
             }
             if (receipt.get("differences") instanceof List<?> differences) {
-                differences.forEach(
-                        text -> notes.add(new Note("difference", topic, "differs from the source: " + text)));
+                addDifferences(topic, differences, LedgerRows.objects(receipt.get("differenceCodes")));
             }
         });
+    }
+
+    /** @param codes empty in a receipt of an earlier release */
+    private void addDifferences(String topic, List<?> texts, List<Map<?, ?>> codes) {
+        for (int i = 0; i < texts.size(); i++) {
+            Map<?, ?> code =
+                    i < codes.size() ? codes.get(i) : Map.of("code", "difference", "consequence", Consequence.DIFFERS);
+            notes.add(new Note(
+                    String.valueOf(code.get("code")),
+                    topic,
+                    "differs from the source: " + texts.get(i),
+                    Consequence.named(String.valueOf(code.get("consequence")))));
+        }
     }
 
     /** Reads the last receipt of each selected topic. */
@@ -86,6 +104,7 @@ public final class ReceiptSummary {
 
     /** Adds all but the loss. */
     public void addDetails(Answer answer) {
+        CutFacts.addTruncated(answer, truncations);
         if (!cuts.isEmpty()) {
             CutFacts.addReached(
                     answer,
@@ -102,7 +121,8 @@ public final class ReceiptSummary {
             LossFacts.addOffsets(answer, agesMs.stream());
         }
         GapFacts.addResult(answer, gaps);
-        notes.forEach(note -> answer.findings().add(note.kind(), note.topic(), note.text()));
+        notes.stream().sorted(Comparator.comparing(Note::consequence)).forEach(note -> answer.findings()
+                .add(note.kind(), note.topic(), note.text()));
     }
 
     private boolean isDrained() {

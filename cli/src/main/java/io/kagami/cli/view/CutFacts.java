@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The consistent cut before and after a failover, as facts of an {@link Answer} and in JSON. */
 public final class CutFacts {
@@ -38,13 +39,14 @@ public final class CutFacts {
                 "Beyond the cut",
                 commits == 0
                         ? "no committed transaction"
-                        : counted(commits, "committed transaction") + ", counted per partition, which "
-                                + "applications must compute again");
+                        : counted(commits, "committed transaction") + ", counted per partition" + fate(forecasts));
         if (offsets > 0) {
             answer.fact(
                     "Truncation",
                     counted(offsets, "offset") + " (" + Numbers.bytes(sum(forecasts, "bytes")) + ") with "
-                            + (plain == 0 ? "no plain records" : counted(plain, "plain record"))
+                            + (plain == 0
+                                    ? "no plain records"
+                                    : counted(plain, "plain record") + ", which no application writes again")
                             + salvage(forecasts.get(0)));
         }
         addPromise(answer, counted);
@@ -59,6 +61,31 @@ public final class CutFacts {
                         + ", counted per partition, are discarded" + salvage(refusal));
         answer.fact("Without it", "these are kept, but the transactions among them can be torn or repeated");
         answer.fact("Either way", "open transactions and records that were not copied are lost");
+    }
+
+    /** An earlier release does not tell the transactions without input from the others. */
+    private static String fate(List<Notice> forecasts) {
+        if (!forecasts.get(0).values().containsKey("lostCommits")) {
+            return "; applications compute again only those with input from Kafka";
+        }
+        long lost = sum(forecasts, "lostCommits");
+        return lost == 0
+                ? ", which applications compute again"
+                : "; up to " + Numbers.count(lost) + " of them had no input from Kafka, and stay lost";
+    }
+
+    /** @param truncations the {@code truncated} objects of receipts */
+    public static void addTruncated(Answer answer, List<Map<?, ?>> truncations) {
+        long offsets = truncations.stream()
+                .mapToLong(each -> (Long) each.get("offsets"))
+                .sum();
+        boolean saved = truncations.stream().allMatch(each -> Boolean.TRUE.equals(each.get("salvaged")));
+        if (offsets > 0) {
+            answer.fact(
+                    "Truncation",
+                    Numbers.count(offsets) + " of the lost offsets had been copied; "
+                            + (saved ? "salvaged" : "NOT all salvaged"));
+        }
     }
 
     private static String salvage(Notice notice) {
@@ -133,7 +160,8 @@ public final class CutFacts {
             map.put("ageMs", number(notice, "ageMs"));
             map.put("counted", has(notices, StatusCode.CUT_COUNTED));
             if (!forecasts.isEmpty()) {
-                List.of("commits", "offsets", "bytes", "plainRecords")
+                Stream.of("commits", "lostCommits", "offsets", "bytes", "plainRecords")
+                        .filter(forecasts.get(0).values()::containsKey)
                         .forEach(name -> map.put(name, sum(forecasts, name)));
             }
             json.put("cut", map);

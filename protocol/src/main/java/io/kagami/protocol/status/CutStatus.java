@@ -5,7 +5,7 @@ import java.util.Objects;
 import java.util.stream.Collectors;
 
 /**
- * The consistent cut of a mirror with {@code failover.consistent=true}.
+ * The consistent cut of a mirror that keeps one.
  *
  * @param ageMs a consistent failover keeps all that consumers could read on the source this long ago; -1 if it would be refused
  * @param counted whether the cut relies on the assumption of {@link StatusCode#CUT_COUNTED}

@@ -14,10 +14,12 @@ import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.status.CommandText;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StoredFailover;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
@@ -51,7 +53,11 @@ public record ChangeScreen(MirrorResponse response) {
     }
 
     public int exitCode() {
-        return refused().isEmpty() && !hasMissedCut() ? Shell.DONE : Shell.FAILED;
+        return refused().isEmpty()
+                        && !hasMissedCut()
+                        && having(StatusCode.STOP_BLOCKED).isEmpty()
+                ? Shell.DONE
+                : Shell.FAILED;
     }
 
     /** Whether a consistent failover has made its topics writable without reaching the cut. */
@@ -188,7 +194,10 @@ public record ChangeScreen(MirrorResponse response) {
     /** @param shown selects among the warnings that have a code */
     public void addWarnings(Findings findings, Predicate<Notice> shown) {
         List<String> withoutCode = new ArrayList<>(response.warnings());
-        for (Notice notice : response.notices()) {
+        // A full screen omits its last findings, so the worst come first.
+        for (Notice notice : response.notices().stream()
+                .sorted(Comparator.comparing(Consequence::of))
+                .toList()) {
             withoutCode.remove(notice.text());
             if (shown.test(notice) && !notice.is(StatusCode.FAILOVER_STORED)) {
                 findings.addWarning(notice);

@@ -98,23 +98,25 @@ public record MirrorResult(
                 .forEach(screen.terminal().out()::println);
     }
 
-    /** A dry run leads with the topics that a drain would not stop. */
+    /** A dry run leads with the topics that a drain or a failover would not stop. */
     private List<String> heading(String prefix, String verb, List<TopicResult> done) {
         Map<Boolean, List<TopicResult>> blocked =
                 done.stream().collect(Collectors.partitioningBy(MirrorResult::isBlocked));
         if (blocked.get(true).isEmpty()) {
             return screen.fit(prefix + sentence(verb, done));
         }
-        List<String> lines =
-                new ArrayList<>(screen.fit(prefix + sentence("The drain is blocked for", blocked.get(true))));
+        boolean drain = ChangeScreen.has(blocked.get(true).get(0), StatusCode.DRAIN_BLOCKED);
+        List<String> lines = new ArrayList<>(screen.fit(prefix
+                + sentence(drain ? "The drain is blocked for" : "The failover is blocked for", blocked.get(true))));
         if (!blocked.get(false).isEmpty()) {
-            lines.addAll(screen.fit(sentence("After its timeout, it would stop only", blocked.get(false))));
+            lines.addAll(screen.fit(sentence(
+                    drain ? "After its timeout, it would stop only" : "It would stop only", blocked.get(false))));
         }
         return lines;
     }
 
     private static boolean isBlocked(TopicResult topic) {
-        return topic.causes().stream().anyMatch(cause -> cause.is(StatusCode.DRAIN_BLOCKED));
+        return ChangeScreen.has(topic, StatusCode.DRAIN_BLOCKED, StatusCode.STOP_BLOCKED);
     }
 
     /** Prints the JSON of a command that has failed as a whole, if JSON is wanted, and returns the exception to throw. */

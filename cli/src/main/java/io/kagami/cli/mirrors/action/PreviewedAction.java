@@ -159,7 +159,9 @@ public abstract class PreviewedAction extends TopicsAction {
             return answer;
         }
         String next = afterDryRun(response);
-        boolean blocked = !change.having(StatusCode.DRAIN_BLOCKED).isEmpty() && next.equals(repetition());
+        boolean blocked = !change.having(StatusCode.DRAIN_BLOCKED, StatusCode.STOP_BLOCKED)
+                        .isEmpty()
+                && next.equals(repetition());
         return blocked ? answer.next("Once that is fixed", next) : answer.next(next);
     }
 

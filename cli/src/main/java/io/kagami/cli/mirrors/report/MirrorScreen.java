@@ -118,6 +118,9 @@ public final class MirrorScreen {
 
     private void addFindings(Findings findings) {
         findings.setMirror(mirror.mirror());
+        health.notes().stream()
+                .filter(note -> note.is(StatusCode.STOP_PENDING))
+                .forEach(note -> findings.add(null, note));
         for (TopicSummary topic : topics) {
             topic.failures().stream()
                     .filter(partition -> partition.error() != null)

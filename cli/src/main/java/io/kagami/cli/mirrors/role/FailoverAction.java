@@ -20,8 +20,8 @@ import picocli.CommandLine.TypeConversionException;
         customSynopsis = "kagami mirrors failover NAME --topics TOPICS [OPTIONS]",
         description = {
             "Stop mirroring now and make the topics writable.",
-            "Works while the source is down. Records that are not mirrored yet are lost, so use 'kagami mirrors drain' if the source is up.",
-            "The mirror configs failover.mode and failover.offset.gap choose the failover, and flags override them."
+            "Needs no source, but loses what is not mirrored yet; a drain loses nothing.",
+            "Flags override the mirror configs failover.mode and failover.offset.gap."
         },
         footer = {
             "  kagami mirrors failover prod --topics all",
@@ -37,21 +37,13 @@ public final class FailoverAction extends StopAction {
                     "Also fail over topics not checked against the source for divergence, and give up damaged offsets that block it.")
     private boolean force;
 
-    @Option(
-            names = "--consistent",
-            description = "Go back to the cut, so that exactly-once applications stay exact. The mirror must keep one.")
+    @Option(names = "--consistent", description = "Go back to the cut, which keeps exactly-once results exact.")
     private boolean consistent;
 
-    @Option(
-            names = "--covered-offsets",
-            description =
-                    "Use no cut, and set the groups back to offsets whose output is mirrored. The default of failover.mode.")
+    @Option(names = "--covered-offsets", description = "Set groups back to offsets whose output is mirrored.")
     private boolean coveredOffsets;
 
-    @Option(
-            names = "--latest-offsets",
-            description =
-                    "Leave the groups at their latest synced offsets. They repeat less, but can skip work whose output is not mirrored.")
+    @Option(names = "--latest-offsets", description = "Keep the latest synced offsets; groups may skip work.")
     private boolean latestOffsets;
 
     @Option(
@@ -59,7 +51,7 @@ public final class FailoverAction extends StopAction {
             paramLabel = "N",
             converter = OffsetGapConverter.class,
             description =
-                    "Skip N offsets above the source's end, for consumers that store their own, such as Flink. 'auto' estimates N; 'none' skips none.")
+                    "Skip N offsets above the source's end, for consumers that store their own, such as Flink. Also 'auto' or 'none'.")
     private Long offsetGap;
 
     /** Whether the mirror's configs choose the cut; null until a preview has told. */

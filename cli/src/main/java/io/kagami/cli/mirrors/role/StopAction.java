@@ -9,6 +9,7 @@ import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.PrivateApi;
+import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Optional;
 
@@ -42,7 +43,8 @@ abstract class StopAction extends OperationAction {
 
     @Override
     protected boolean statesConsequence(MirrorResponse response) {
-        return !new StopPreview(response, drain).lacksQuorum();
+        return !new StopPreview(response, drain).lacksQuorum()
+                && new ChangeScreen(response).having(StatusCode.STOP_BLOCKED).isEmpty();
     }
 
     @Override

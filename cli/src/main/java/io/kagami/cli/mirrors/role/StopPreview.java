@@ -60,10 +60,10 @@ final class StopPreview {
 
     Answer answer(Screen screen) {
         Answer answer = new Answer(screen);
-        List<TopicResult> blocked = change.having(StatusCode.DRAIN_BLOCKED);
+        List<TopicResult> blocked = change.having(StatusCode.DRAIN_BLOCKED, StatusCode.STOP_BLOCKED);
         List<TopicResult> stopped = change.accepted().stream()
-                .filter(topic ->
-                        forecasts.containsKey(topic.topic()) && !ChangeScreen.has(topic, StatusCode.DRAIN_BLOCKED))
+                .filter(topic -> forecasts.containsKey(topic.topic())
+                        && !ChangeScreen.has(topic, StatusCode.DRAIN_BLOCKED, StatusCode.STOP_BLOCKED))
                 .toList();
         outage.ifPresent(notice -> answer.verdict(Outage.verdict(notice)));
         answer.verdict(verdict(blocked));
@@ -72,7 +72,7 @@ final class StopPreview {
         }
         change.addChoice(answer);
         if (!stopped.isEmpty() && !lacksQuorum()) {
-            addCost(answer, stopped, !blocked.isEmpty());
+            addCost(answer, stopped, drain && !blocked.isEmpty());
         }
         // An outage has its time in the verdict. Any other state of the source, such as a wrong cluster ID, is a
         // finding.
@@ -80,6 +80,8 @@ final class StopPreview {
                 .map(notice -> notice.values().get("source"))
                 .ifPresent(state -> answer.fact("Source", Printable.text(state)));
         change.addRefusals(answer.findings());
+        // A full screen omits its last findings, and these explain the verdict.
+        blocked.forEach(topic -> addFindings(answer.findings(), topic));
         change.addWarnings(
                 answer.findings(),
                 notice -> !notice.is(StatusCode.STOP_WITHOUT_SOURCE) && !notice.is(StatusCode.CUT_COUNTED));
@@ -92,7 +94,9 @@ final class StopPreview {
             return Outage.NO_QUORUM;
         }
         String scope = change.refused().isEmpty() ? "" : " for " + Numbers.of(forecasts.size(), "topic");
-        if (!drain) {
+        if (!drain && !blocked.isEmpty()) {
+            return "The failover would not finish now for " + ChangeScreen.counted(blocked);
+        } else if (!drain) {
             return (cuts.isEmpty() ? "A" : "A consistent") + " failover is possible" + scope
                     + (isOutage() ? "." : ". The source responds, so consider a drain instead.");
         }
@@ -154,6 +158,7 @@ final class StopPreview {
         topic.causes().stream()
                 .filter(cause -> !cause.is(StatusCode.STOP_FORECAST) && !cause.is(StatusCode.FORWARD_ENDS))
                 .filter(cause -> !cause.is(StatusCode.CUT_FORECAST))
+                .filter(cause -> !cause.is(StatusCode.STOP_BLOCKED) || !lacksQuorum())
                 .filter(cause -> !cause.is(StatusCode.OFFSET_GAP_FORECAST))
                 .filter(cause -> !isOutage() || !Outage.explains(cause))
                 .forEach(cause -> Outage.addFinding(findings, topic.topic(), cause, isOutage()));

@@ -179,7 +179,7 @@ class StoredFailoverTest {
 
             world.source.stopAll();
             world.run(10_000);
-            world.crash(true);
+            world.crash(false);
             world.run(20_000);
             for (MirrorResponse refused : List.of(
                     world.operator.stop("all", Permit.DRY_RUN),
@@ -225,7 +225,7 @@ class StoredFailoverTest {
             world.run(2_000);
             world.source.stopAll();
             world.run(120_000);
-            world.crash(true);
+            world.crash(false);
             world.run(20_000);
             ok(world.operator.stop("all"));
             assertReceipt(world, "debits", true, 0);

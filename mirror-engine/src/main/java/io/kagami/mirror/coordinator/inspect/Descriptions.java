@@ -89,7 +89,8 @@ public final class Descriptions {
                 held,
                 losses,
                 offsetsAgeMs,
-                assessor.cuts().status());
+                assessor.cuts().status(),
+                mirror.config().failover().status().orElse(null));
         List<MirrorTopicDescription> topics = mirror.cluster().topicsOf(mirror.name()).stream()
                 .sorted(Comparator.comparing(LocalTopic::name))
                 .map(topic -> topic(topic, statuses.of(topic.name()), withPartitions))

@@ -17,6 +17,7 @@ import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.lag.FailoverLag;
+import io.kagami.mirror.core.stop.FailoverChoice;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.loop.Windows;
@@ -352,17 +353,19 @@ public final class ReadinessCheck {
                 lagMs < 0 || chain.lagMs() < 0 ? -1 : lagMs + chain.lagMs(),
                 List.copyOf(findings),
                 assessor.offsetsAgeMs(active),
-                cut);
+                cut,
+                mirror.config().failover().status().orElse(null));
     }
 
+    /** The cut is no obstacle to a stored failover that does not use it. */
     private void checkCut(CutStatus cut) {
+        FailoverChoice.Mode mode = mirror.config().failover().mode();
+        Severity severity = mode == null || mode == FailoverChoice.Mode.CONSISTENT ? Severity.ERROR : Severity.WARNING;
         if (cut.ageMs() > Math.max(maxLagMs, CUT_AGE_MS)) {
             Notice old = StatusCode.CUT_OLD.of(cut.age()).with("ageMs", cut.ageMs());
-            add(Severity.ERROR, FindingKind.CUT, cut.explain(old));
+            add(severity, FindingKind.CUT, cut.explain(old));
         } else {
-            cut.remarks()
-                    .forEach(
-                            remark -> add(cut.isProven() ? Severity.WARNING : Severity.ERROR, FindingKind.CUT, remark));
+            cut.remarks().forEach(remark -> add(cut.isProven() ? Severity.WARNING : severity, FindingKind.CUT, remark));
         }
     }
 

@@ -8,7 +8,9 @@ import io.kagami.mirror.coordinator.lag.LagMemory;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.start.LeftOutRanges;
 import io.kagami.mirror.coordinator.stop.core.StopRules;
+import io.kagami.mirror.core.cut.CutPlan;
 import io.kagami.mirror.core.start.StartOffsets;
+import io.kagami.mirror.core.stop.FailoverChoice;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.source.SourceCluster;
@@ -16,6 +18,7 @@ import io.kagami.mirror.status.StatusSnapshot;
 import io.kagami.mirror.sync.Syncs;
 import io.kagami.mirror.sync.covered.CoveredOffsets;
 import io.kagami.protocol.status.Consequence;
+import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -107,8 +110,8 @@ public final class Assessor {
                     ? withUnaligned(topics, refusals, statuses)
                     : first;
             return wider.admitted().size() == first.admitted().size()
-                    ? withGaps.apply(atCut(first, review))
-                    : cuts.review(wider.admitted(), again -> withGaps.apply(atCut(wider, again)));
+                    ? withGaps.apply(atCut(first, review, statuses, options))
+                    : cuts.review(wider.admitted(), again -> withGaps.apply(atCut(wider, again, statuses, options)));
         });
     }
 
@@ -124,8 +127,29 @@ public final class Assessor {
         return Assessment.of(topics, others).warn(TopicResults.naming(StatusCode.STOP_INCLUDES_UNALIGNED, unaligned));
     }
 
-    private Assessment atCut(Assessment assessment, CutReview review) {
-        return review.refusal() != null ? assessment.refuse(review.refusal()) : assessment.with(review);
+    private Assessment atCut(
+            Assessment assessment, CutReview review, StatusSnapshot statuses, FailoverOptions options) {
+        return Optional.ofNullable(review.refusal())
+                .or(() ->
+                        options.hasStoredMode() ? needsFlag(assessment.admitted(), review, statuses) : Optional.empty())
+                .map(assessment::refuse)
+                .orElseGet(() -> assessment.with(review));
+    }
+
+    /** The cut goes on aging in an outage, but nothing is copied after the source's last response. */
+    private Optional<Notice> needsFlag(List<LocalTopic> topics, CutReview review, StatusSnapshot statuses) {
+        lags.observe(statuses);
+        long silentMs = topics.stream()
+                .flatMap(topic -> mirror.partitionsOf(topic).stream())
+                .map(lags::sample)
+                .filter(sample -> sample.measuredAtMs() >= 0)
+                .mapToLong(lags::silentMs)
+                .min()
+                .orElse(0);
+        List<CutPlan> plans =
+                review.plans().values().stream().flatMap(List::stream).toList();
+        return FailoverChoice.needsFlag(plans, review.ageMs() - silentMs)
+                .map(refusal -> refusal.with("salvage", mirror.config().salvage()));
     }
 
     /** Assesses a stop of mirrored topics, and changes nothing. */
@@ -214,9 +238,15 @@ public final class Assessor {
         return partitions.isEmpty() ? List.of() : List.of(StatusCode.HANDOVER_NOT_RESTORED.of(Texts.some(partitions)));
     }
 
-    /** The age of the oldest offsets that the topics' groups get in a failover; -1 if it is unknown, null if there is no topic or no group is selected. */
+    /** The age of the oldest offsets that the topics' groups get in the stored failover; -1 if it is unknown, null if there is no topic or no group is selected. */
     public Long offsetsAgeMs(List<LocalTopic> topics) {
-        return offsetsAgeMs(topics, syncs.covered()::ageMs);
+        FailoverChoice.Mode mode = mirror.config().failover().mode();
+        CutStatus cut = mode == FailoverChoice.Mode.CONSISTENT ? cuts.status() : null;
+        if (cut != null && cut.isProven()) {
+            return offsetsAgeMs(topics, topic -> Optional.of(cut.ageMs()));
+        }
+        return offsetsAgeMs(
+                topics, mode == FailoverChoice.Mode.LATEST ? topic -> Optional.empty() : syncs.covered()::ageMs);
     }
 
     /** @param coveredAgeMs empty if the topic's groups keep their latest offsets */

@@ -4,6 +4,7 @@ import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.sync.moves.GroupsAtStop;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * The effective options of a stop, whether they come from its flags or from the mirror's configs.
@@ -11,8 +12,20 @@ import java.util.Set;
  * @param offsetGap see {@link OperationRequest#offsetGap}
  */
 public record FailoverOptions(Set<Permit> permits, long offsetGap) {
+    private static final Set<Permit> ORIGINS =
+            Set.of(Permit.STORED_MODE, Permit.STORED_GAP, Permit.COVERED_OFFSETS, Permit.NO_OFFSET_GAP);
+
     public static FailoverOptions of(OperationRequest request) {
         return new FailoverOptions(request.selection().permits(), request.offsetGap());
+    }
+
+    /** What the topics' desired state stores. It does not depend on where the options came from. */
+    Set<Permit> recorded() {
+        return permits.stream().filter(permit -> !ORIGINS.contains(permit)).collect(Collectors.toUnmodifiableSet());
+    }
+
+    boolean hasStoredMode() {
+        return permits.contains(Permit.STORED_MODE);
     }
 
     boolean drains() {

@@ -5,6 +5,7 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
+import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.Phase;
 import io.kagami.mirror.core.StopRequest;
 import io.kagami.mirror.core.StoredOperation;
@@ -166,12 +167,18 @@ final class PendingStop {
                 && topic.desiredIndex() > admittedIndexes.getOrDefault(topic.name(), Long.MAX_VALUE);
     }
 
+    /** A stored gap does not apply to a topic that was drained or failed over before this command. */
+    boolean expectsGap(LocalTopic topic) {
+        return options.hasOffsetGap()
+                && (operation.precedes(topic) || !options.permits().contains(Permit.STORED_GAP));
+    }
+
     private void onStopped(LocalTopic topic) {
         if (options.isConsistent() && !topic.role().lastStop().isConsistent() && operation.precedes(topic)) {
             add(TopicResults.invalidState(topic.name(), StatusCode.CUT_TOPICS_STOPPED.of(topic.name())));
             return;
         }
-        if (options.hasOffsetGap() && !topic.role().lastStop().hasOffsetGap()) {
+        if (expectsGap(topic) && !topic.role().lastStop().hasOffsetGap()) {
             add(TopicResults.invalidState(topic.name(), StatusCode.OFFSET_GAP_MISSED.of()));
             return;
         }

@@ -128,7 +128,7 @@ record StopResults(MirrorContext mirror, Receipts receipts, PendingStop stop) {
         Optional<LocalTopic> topic = mirror.cluster().topic(name);
         Receipt receipt = topic.map(receipts::of).orElse(null);
         if (receipt != null) {
-            if (stop.options().hasOffsetGap()
+            if (stop.expectsGap(topic.get())
                     && receipt.partitions().stream().anyMatch(row -> row.offsetGap() == null)) {
                 return TopicResults.invalidState(name, StatusCode.OFFSET_GAP_MISSED.of());
             }

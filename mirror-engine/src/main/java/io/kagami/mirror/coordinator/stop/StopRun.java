@@ -230,7 +230,7 @@ final class StopRun implements Steps<StopState> {
                                 mirror.name(),
                                 topics,
                                 Desired.STOPPED,
-                                stop.request().permits());
+                                stop.options().recorded());
         return flow.on(recorded).thenRun(() -> {
             withoutReceipt.addAll(stopped);
             leaders.broadcast(LeaderCalls::applyDesiredStates, () -> {});

@@ -2,9 +2,15 @@ package io.kagami.mirror.core.stop;
 
 import io.kagami.mirror.core.OperationRequest;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.cut.CutPlan;
+import io.kagami.mirror.core.cut.WriteTimes;
 import io.kagami.protocol.MirrorOperation;
+import io.kagami.protocol.status.LossText;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.StoredFailover;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
@@ -18,7 +24,7 @@ import java.util.stream.Stream;
  */
 public record FailoverChoice(Mode mode, Long offsetGap) {
     /** A stored mode alone does not discard the copied records of a longer time. */
-    public static final long DISCARD_MS_MAX = 60_000;
+    private static final long DISCARD_MS_MAX = 60_000;
 
     /** The values of {@code failover.mode}. */
     public enum Mode {
@@ -70,6 +76,26 @@ public record FailoverChoice(Mode mode, Long offsetGap) {
         }
         options.addAll(Set.of(Permit.OFFSET_GAP, Permit.STORED_GAP));
         return request.withPermits(options).withOffsetGap(offsetGap);
+    }
+
+    /**
+     * Why a stored mode is not enough for a failover to the cut.
+     *
+     * @param copiedMs see {@link WriteTimes#spanMs}
+     */
+    public static Optional<Notice> needsFlag(List<CutPlan> plans, long copiedMs) {
+        long spanMs = plans.stream()
+                .map(CutPlan::discarded)
+                .reduce(WriteTimes.NONE, WriteTimes::plus)
+                .spanMs(copiedMs);
+        return spanMs <= DISCARD_MS_MAX
+                ? Optional.empty()
+                : Optional.of(StatusCode.CUT_DISCARDS_MUCH
+                        .of(
+                                LossText.durationRoundedUp(spanMs),
+                                plans.stream().mapToLong(CutPlan::plainRecords).sum(),
+                                plans.stream().mapToLong(CutPlan::commits).sum())
+                        .with("spanMs", spanMs));
     }
 
     /** Empty if nothing is stored. */

@@ -38,7 +38,7 @@ class TailScanTest {
                         Header.of(13, -1, PLAIN),
                         Header.of(14, 3, DATA),
                         Header.of(15, 3, COMMIT)))
-                .isEqualTo(new CutPlan(null, 0, 11, 5, 1, 2, 5 * Header.BATCH_BYTES, new WriteTimes(0, 0)));
+                .isEqualTo(new CutPlan(null, 0, 11, 5, 1, 2, 5 * Header.BATCH_BYTES, new WriteTimes(0, 0, 0)));
     }
 
     @Test

@@ -30,4 +30,14 @@ class WriteTimesTest {
         }
         assertThat(WriteTimes.NONE.withCommit(-1).spanMs(COPIED_MS)).isEqualTo(COPIED_MS);
     }
+
+    @Test
+    void theMarkersOfOneLogNeedNoBound() {
+        assertThat(COMMIT.withCommit(NOON_MS + 5)
+                        .withPlainRecords(-1)
+                        .plus(COMMIT)
+                        .spanMs(-1))
+                .isEqualTo(5);
+        assertThat(WriteTimes.NONE.withCommit(-1).withCommit(NOON_MS).spanMs(3)).isEqualTo(3);
+    }
 }
