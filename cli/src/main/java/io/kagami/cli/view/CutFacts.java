@@ -46,7 +46,7 @@ public final class CutFacts {
                     counted(offsets, "offset") + " (" + Numbers.bytes(sum(forecasts, "bytes")) + ") with "
                             + (plain == 0
                                     ? "no plain records"
-                                    : counted(plain, "plain record") + ", which no application writes again")
+                                    : counted(plain, "plain record") + ", which count as lost")
                             + salvage(forecasts.get(0)));
         }
         addPromise(answer, counted);

@@ -159,7 +159,10 @@ public final class DescribeAction extends MirrorAction {
         } else if (failed || byPartition || !screen.live()) {
             print(
                     failed
-                            ? Table.stack(MirrorRows.failed(rows, context()), pushes.failures(context()))
+                            ? Table.stack(
+                                    table -> isConcise() ? table.linesWithTextBelow(screen) : table.lines(),
+                                    MirrorRows.failed(rows, context()),
+                                    pushes.failures(context()))
                             : Table.stack(
                                     MirrorRows.describe(rows), pushes.offsets(), new ForwardRows(selected).table()));
         } else {
