@@ -84,6 +84,9 @@ final class NodeHealth implements StatusPage.Source {
         services.scrub().status().describe(config.nodeId()).findings().forEach(found -> troubles.add(found.text()));
         KnownDamage.findings(services.mirrors().damage().ledLosses()).forEach(found -> troubles.add(found.text()));
         troubles.addAll(services.coordinators().troubles());
+        services.shares()
+                .findings()
+                .forEach(found -> troubles.add(found.notice().text()));
         troubles.addAll(ClusterHealth.troubles(cluster.image(), cluster.quorum().problem()));
         troubles.addAll(QuorumHealth.of(cluster).troubles());
         missingVoters().ifPresent(troubles::add);

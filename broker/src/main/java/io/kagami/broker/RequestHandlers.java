@@ -104,7 +104,12 @@ final class RequestHandlers {
 
     /** The parts behind the handlers. The caller starts the scrub's schedule. */
     record Services(
-            GroupApis coordinators, BrokerMirrors mirrors, Repairs repairs, ScrubLoop scrub, ClusterScrub scrubs) {}
+            GroupApis coordinators,
+            ShareLeader shares,
+            BrokerMirrors mirrors,
+            Repairs repairs,
+            ScrubLoop scrub,
+            ClusterScrub scrubs) {}
 
     /** The handlers of the client listeners and of the controller listener. */
     record Wired(Handler clients, Handler controller, Services services) {}
@@ -159,7 +164,15 @@ final class RequestHandlers {
         families.add(logHandlers(fetch));
         families.add(quorum.handlers());
         families.add(groups.handlers());
-        ShareApis shares = startShareApis(calls, groups.groups(), timer);
+        ShareLeader shareLeader = startShareLeader(calls, groups.groups());
+        ShareApis shares = new ShareApis(
+                cluster,
+                calls,
+                groups.groups(),
+                shareLeader,
+                timer,
+                config.fetchBytesMax(),
+                options.heap().inflatedBytesMax());
         families.add(shares.handlers());
         SecurityWriter securityWriter = new SecurityWriter(cluster, security.audit());
         families.add(SecurityApis.handlers(securityWriter, security.authorizer().isPresent()));
@@ -186,16 +199,18 @@ final class RequestHandlers {
                 "mirrors",
                 BrokerMirrors.start(
                         shards, metadata, groups.local(), nodes, options.mirrorOptions(credentials), registry));
+        groups.failovers().probeSourcesWith(mirrors::sourceResponds);
         families.add(Map.of(
                 ApiKeys.PRODUCE.id,
                 new ProduceHandler(
                         partitions,
                         groups.transactions(),
                         new ForwardedWrites(partitions, mirrors::forward),
+                        groups.failovers(),
                         options.heap().inflatedBytesMax(),
                         node.clocks().wall())));
         exposition.addOffsets(config, cluster, partitions, groups.groups(), mirrors.calls());
-        Services services = openScrub(groups, mirrors);
+        Services services = openScrub(groups, shareLeader, mirrors);
         exposition.addCertificates(security::certificateExpiry, cluster, credentials);
         partitions.upkeep().phases(mirrors::phase);
         groups.retainOffsets(mirrors.offsetRetention());
@@ -250,18 +265,12 @@ final class RequestHandlers {
         return fetch;
     }
 
-    private ShareApis startShareApis(NodeCalls calls, GroupCoordinator coordinator, Timer timer) {
+    private ShareLeader startShareLeader(NodeCalls calls, GroupCoordinator coordinator) {
         GroupSettings settings = node.options().groupOptions().consumers().get().settings();
         ShareLeader leader = started.add(
                 "share partitions", new ShareLeader(cluster, partitions, calls, coordinator, settings, node.clocks()));
-        return new ShareApis(
-                cluster,
-                calls,
-                coordinator,
-                leader,
-                timer,
-                config.fetchBytesMax(),
-                node.options().heap().inflatedBytesMax());
+        findings.add(leader::findings);
+        return leader;
     }
 
     private Map<Short, Handler> logHandlers(FetchHandler fetch) {
@@ -323,7 +332,7 @@ final class RequestHandlers {
         return new NodeCheck(cluster, calls, findings, capacity::coordinators);
     }
 
-    private Services openScrub(GroupApis groups, BrokerMirrors mirrors) {
+    private Services openScrub(GroupApis groups, ShareLeader shares, BrokerMirrors mirrors) {
         DynamicBrokerConfig live = node.live();
         Repairs repairs = started.add(
                 "repairs",
@@ -352,6 +361,6 @@ final class RequestHandlers {
                 mirrors.calls(),
                 node.network()::requestController,
                 new LocalScrub(config.nodeId(), scrub, internal));
-        return new Services(groups, mirrors, repairs, scrub, scrubs);
+        return new Services(groups, shares, mirrors, repairs, scrub, scrubs);
     }
 }

@@ -261,6 +261,10 @@ public final class BrokerMirrors implements AutoCloseable {
         engine.forward(mirror, writes);
     }
 
+    public CompletionStage<Boolean> sourceResponds(String mirror) {
+        return engine.sourceResponds(mirror);
+    }
+
     public CompletionStage<TotalLag> lag(String mirror) {
         return engine.atCoordinator(mirror, CoordinatorCalls::lag);
     }

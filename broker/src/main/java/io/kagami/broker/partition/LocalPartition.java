@@ -438,8 +438,7 @@ final class LocalPartition implements Replica {
             throw new KafkaStorageException(this + " is offline: " + trouble());
         }
         if (mode == Mode.MIRRORED) {
-            throw new ReadOnlyTopicException("Topic " + topic + " is read-only: it is mirrored by the cluster mirror "
-                    + mirror + ". Stop mirroring it to write to it.");
+            throw new ReadOnlyTopicException(ReadOnlyTopicException.mirrored(topic, mirror));
         }
         refuseUnlessLeader();
     }

@@ -9,4 +9,9 @@ public final class ReadOnlyTopicException extends InvalidRequestException {
     ReadOnlyTopicException(String message) {
         super(message);
     }
+
+    public static String mirrored(String topic, String mirror) {
+        return "Topic " + topic + " is read-only: it is mirrored by the cluster mirror " + mirror
+                + ". Stop mirroring it to write to it.";
+    }
 }

@@ -38,10 +38,15 @@ public final class LedShareGroup {
     /** Below the request timeout of clients. An acknowledgement may still take effect afterwards. */
     private static final long CONFIRM_TIMEOUT_MS = 15_000;
 
+    /** A partition is stalled when its state has waited this long for the coordinator. */
+    private static final long STALL_MS = 5_000;
+
     private final String groupId;
     private final ShareLeader leader;
     private final Map<TopicIdPartition, SharePartition> partitions = new LinkedHashMap<>();
     private final Set<SharePartition> due = new LinkedHashSet<>();
+    private final Map<SharePartition, Long> waitingSinceMs = new LinkedHashMap<>();
+    private boolean stallLogged;
     private List<Runnable> callbacks = new ArrayList<>();
     private boolean calling;
 
@@ -106,7 +111,21 @@ public final class LedShareGroup {
     private void note(SharePartition shared) {
         if (shared.needsExchange()) {
             due.add(shared);
+            waitingSinceMs.putIfAbsent(shared, leader.nowMs());
         }
+    }
+
+    synchronized boolean isStalled(SharePartition shared) {
+        Long sinceMs = waitingSinceMs.get(shared);
+        return sinceMs != null && shared.needsExchange() && leader.nowMs() - sinceMs >= STALL_MS;
+    }
+
+    synchronized boolean hasStalledPartition() {
+        return waitingSinceMs.keySet().stream().anyMatch(this::isStalled);
+    }
+
+    String groupId() {
+        return groupId;
     }
 
     private static TopicIdPartition key(Partition partition) {
@@ -173,6 +192,19 @@ public final class LedShareGroup {
             note(shared);
             return false;
         }));
+        run(this::reviewStalls);
+    }
+
+    private void reviewStalls() {
+        waitingSinceMs.keySet().removeIf(shared -> !shared.needsExchange());
+        boolean stalled = hasStalledPartition();
+        if (stalled && !stallLogged) {
+            LOG.atWarn()
+                    .addKeyValue("group", Printable.logValue(groupId))
+                    .log(
+                            "The coordinator does not store the state of a share group; its fetches get a retriable error");
+        }
+        stallLogged = stalled;
     }
 
     synchronized boolean isEmpty() {
@@ -204,6 +236,7 @@ public final class LedShareGroup {
         for (SharePartition shared : batch) {
             shared.endExchange(held.get(shared.at()), rules(), leader.nowMs());
             if (held.containsKey(shared.at())) {
+                waitingSinceMs.remove(shared);
                 note(shared);
             } else {
                 due.remove(shared);

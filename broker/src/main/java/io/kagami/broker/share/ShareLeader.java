@@ -1,5 +1,6 @@
 package io.kagami.broker.share;
 
+import io.kagami.broker.check.NodeFinding;
 import io.kagami.broker.cluster.Cluster;
 import io.kagami.broker.coordinator.CoordinatorMemory;
 import io.kagami.broker.coordinator.GroupCoordinator;
@@ -10,8 +11,13 @@ import io.kagami.broker.mirror.shard.ShardRouter;
 import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.rpc.NodeCalls;
 import io.kagami.broker.time.Clocks;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.FindingKind;
+import io.kagami.protocol.status.StatusCode;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -101,6 +107,19 @@ public final class ShareLeader implements AutoCloseable {
         if (--used.sessions == 0 && used.group.isEmpty()) {
             groups.remove(groupId);
         }
+    }
+
+    /** Names the groups whose state this broker cannot store at present. */
+    public List<NodeFinding> findings() {
+        List<String> stalled = all().stream()
+                .filter(LedShareGroup::hasStalledPartition)
+                .map(group -> Printable.of(group.groupId()))
+                .sorted()
+                .toList();
+        return stalled.isEmpty()
+                ? List.of()
+                : List.of(NodeFinding.ofNode(
+                        Severity.WARNING, FindingKind.NODE, StatusCode.SHARE_STATE_STALLED.of(Texts.some(stalled))));
     }
 
     private void sweep() {

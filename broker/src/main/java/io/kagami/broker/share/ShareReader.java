@@ -65,6 +65,11 @@ public final class ShareReader {
         return rules.readCommitted() ? marks.lastStable() : marks.high();
     }
 
+    /** Whether the group's coordinator has not stored this partition's state for some seconds. */
+    public boolean isStalled() {
+        return shared != null && group.isStalled(shared);
+    }
+
     /** Chooses the start offset if the group has none. */
     public void ensureStart(int inflatedBytesMax) throws IOException {
         if (shared == null || !group.with(shared, shared::needsStart) || !partition.watermarksAreCurrent()) {

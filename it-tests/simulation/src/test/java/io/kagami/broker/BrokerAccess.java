@@ -1,5 +1,6 @@
 package io.kagami.broker;
 
+import io.kagami.broker.check.NodeFinding;
 import io.kagami.broker.cluster.RaftCluster;
 import io.kagami.broker.core.cluster.PartitionId;
 import io.kagami.broker.core.cluster.PartitionImage;
@@ -10,10 +11,12 @@ import io.kagami.broker.repair.Repairs;
 import io.kagami.log.disk.Disk;
 import io.kagami.mirror.fetch.FlightBudget;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.protocol.status.Notice;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;
 import java.lang.reflect.Field;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.UnaryOperator;
@@ -44,6 +47,14 @@ public final class BrokerAccess {
 
     public static SyncedOffsets syncedOffsets(Broker broker) {
         return (SyncedOffsets) field(field(broker, "runningMirrors"), "states");
+    }
+
+    /** What a check and the health route report of the node's share groups. */
+    public static List<Notice> shareFindings(Broker broker) {
+        return ((NodeHealth.Parts) field(field(broker, "health"), "parts"))
+                .services().shares().findings().stream()
+                        .map(NodeFinding::notice)
+                        .toList();
     }
 
     public static Repairs repairs(Broker broker) {

@@ -17,6 +17,9 @@ public final class EpochFence {
     /** A larger jump at once is taken for a mistake (another cluster, a restored one). */
     public static final int JUMP_MAX = 100_000;
 
+    /** The source's unseen elections that a stop allows for. It is far below {@link #JUMP_MAX}, so a chained mirror follows. */
+    public static final int STOP_MARGIN = 1_000;
+
     private EpochFence() {}
 
     /** What to do with batches of an epoch. */
@@ -80,8 +83,13 @@ public final class EpochFence {
         return sourceEpoch > localEpoch - THRESHOLD;
     }
 
-    /** Epoch of the partition when clients may write again: above every mirrored one and never below the local one. */
+    /**
+     * The epoch in which a stopped partition becomes writable. A redirected client ignores metadata with a lower epoch than it
+     * has seen, and the source can elect leaders after the last contact. From half of {@link #EPOCH_MAX} the margin is left out, so
+     * that repeated stops cannot exhaust the epochs.
+     */
     public static int handOver(int lastBatchEpoch, int localEpoch) {
-        return Math.addExact(Math.max(lastBatchEpoch, localEpoch), 1);
+        int highest = Math.max(lastBatchEpoch, localEpoch);
+        return Math.addExact(highest, highest < EPOCH_MAX / 2 ? STOP_MARGIN : 1);
     }
 }

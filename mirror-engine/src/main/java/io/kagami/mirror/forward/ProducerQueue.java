@@ -1,6 +1,7 @@
 package io.kagami.mirror.forward;
 
 import io.kagami.log.core.ProducerEntry;
+import io.kagami.log.core.SequenceGate;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.TailSearch.Verdict;
 import io.kagami.mirror.forward.PartitionForward.Route;

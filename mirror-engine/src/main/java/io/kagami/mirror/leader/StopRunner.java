@@ -85,6 +85,9 @@ final class StopRunner {
         /** The offset at which the log must continue; 0 without an offset gap, and -1 until the coordinator has been asked. */
         private long gapEnd;
 
+        /** Chosen once, so that each retry does not add another margin. */
+        private int stopEpoch = -1;
+
         Run(PartitionLifecycle part, LocalTopic topic, Runnable done) {
             this.part = part;
             this.action = part.action();
@@ -136,8 +139,10 @@ final class StopRunner {
                     await(handover.after(positions.store(part, log, position)), sequence::positionStored);
                 }
                 case EPOCH -> {
-                    int epoch = sequence.epochFor(at(log), part.fetch().seenEpoch());
-                    await(local.raiseLeaderEpoch(id, epoch), raised -> sequence.epochRaised(at(raised)));
+                    if (stopEpoch < 0) {
+                        stopEpoch = sequence.epochFor(at(log), part.fetch().seenEpoch());
+                    }
+                    await(local.raiseLeaderEpoch(id, stopEpoch), raised -> sequence.epochRaised(at(raised)));
                 }
                 case ABORT -> {
                     int epoch = sequence.epoch();

@@ -24,6 +24,7 @@ import io.kagami.mirror.push.PushLeader;
 import io.kagami.mirror.source.RangeReader;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceKey;
+import io.kagami.mirror.source.SourceProbe;
 import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.mirror.sync.configs.RetentionGuard;
 import io.kagami.protocol.MirrorError;
@@ -41,6 +42,7 @@ final class Mirror implements MirrorPeers {
 
     private final LeaderContext mirror;
     private final SourceCluster source;
+    private final SourceProbe probe;
     private final ConfigSync configs;
     private final MirrorLeader leader;
     private final PushLeader pushes;
@@ -65,6 +67,7 @@ final class Mirror implements MirrorPeers {
         this.mirror = mirror;
         this.others = others;
         this.source = new SourceCluster(mirror, client, pinned, clusterId -> onWrongCluster());
+        this.probe = new SourceProbe(mirror.executor(), source);
         PartitionLeaders leaders = new PartitionLeaders(mirror, this);
         source.identity().compareLogsWith(leaders::matchLogs);
         this.configs = new ConfigSync(mirror, source, leaders);
@@ -224,6 +227,11 @@ final class Mirror implements MirrorPeers {
     /** Thread-safe. */
     CoordinatorLink link() {
         return link;
+    }
+
+    /** Thread-safe. */
+    CompletionStage<Boolean> sourceResponds() {
+        return calls.serve(result -> Stages.forward(probe.responds(), result));
     }
 
     /** Reads batches of a mirror topic from the source. Thread-safe. */

@@ -213,7 +213,8 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
                         options.sourceHosts(),
                         security,
                         Duration.ofMillis(config.fetchTimeoutMs())),
-                group);
+                group,
+                ports.cluster().clusterId());
     }
 
     MirrorLoop loop(String name) {
@@ -264,6 +265,14 @@ public final class RunningMirrors implements MirrorEngine, Coordinators {
         } else {
             entry.loop().post(() -> entry.mirror().forward(writes), refuse);
         }
+    }
+
+    /** Whether the mirror's source responds to this node now. It is false if the mirror does not run here, or ends meanwhile. */
+    public CompletionStage<Boolean> sourceResponds(String mirror) {
+        Entry entry = mirrors.get(mirror);
+        return entry == null
+                ? CompletableFuture.completedFuture(false)
+                : entry.mirror().sourceResponds().exceptionally(ended -> false);
     }
 
     Mirror running(String name) {

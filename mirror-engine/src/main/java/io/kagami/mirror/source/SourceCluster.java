@@ -142,6 +142,10 @@ public final class SourceCluster {
                 metadata(names, ok, failed);
                 return;
             }
+            if (pinned == null && failure instanceof ClusterUnreachable all && all.reachesOwnCluster()) {
+                refuseItself(failed);
+                return;
+            }
             if (!(failure instanceof UnusableListing)) {
                 unreachable(failure);
             }
@@ -251,11 +255,7 @@ public final class SourceCluster {
     private void accept(ClusterMetadata metadata, Consumer<ClusterMetadata> ok, Consumer<Throwable> failed) {
         String id = metadata.clusterId();
         if (id != null && id.equals(mirror.cluster().clusterId())) {
-            if (!itself) {
-                LOG.atError().addKeyValue("mirror", mirror.name()).log(itself().text());
-            }
-            itself = true;
-            failed.accept(new Refused(Errors.INVALID_REQUEST.code(), itself().text()));
+            refuseItself(failed);
             return;
         }
         reachable();
@@ -617,6 +617,14 @@ public final class SourceCluster {
         unreachableWhy = why;
     }
 
+    private void refuseItself(Consumer<Throwable> failed) {
+        if (!itself) {
+            LOG.atError().addKeyValue("mirror", mirror.name()).log(itself().text());
+        }
+        itself = true;
+        failed.accept(new Refused(Errors.INVALID_REQUEST.code(), itself().text()));
+    }
+
     private Notice itself() {
         return StatusCode.SOURCE_IS_DESTINATION.of(mirror.cluster().clusterId());
     }
@@ -636,7 +644,10 @@ public final class SourceCluster {
         if (unreachableSinceMs >= 0) {
             Instant since = Instant.ofEpochSecond(unreachableSinceMs / 1000);
             return unreachableWhy instanceof ClusterUnreachable all
-                    ? StatusCode.SOURCE_UNREACHABLE.of(since, all.faults()).with("advice", all.remedy())
+                    ? StatusCode.SOURCE_UNREACHABLE
+                            .of(since, all.faults())
+                            .with("advice", all.remedy())
+                            .with("reaches", all.reachesOwnCluster() ? "destination" : null)
                     : StatusCode.SOURCE_UNREACHABLE.of(since, Texts.reason(unreachableWhy));
         }
         return (respondedAtMs < 0 ? StatusCode.CONNECTING : StatusCode.CONNECTED).of();

@@ -21,6 +21,7 @@ import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.IntStream;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -78,7 +79,10 @@ class DecisionTablesTest {
         assertThat(EpochFence.initial(5)).isEqualTo(15);
         assertThatThrownBy(() -> EpochFence.initial(Integer.MAX_VALUE)).isInstanceOf(ArithmeticException.class);
         assertThatThrownBy(() -> EpochFence.handOver(Integer.MAX_VALUE, 3)).isInstanceOf(ArithmeticException.class);
-        assertThat(EpochFence.handOver(7, 12)).isEqualTo(13);
+        assertThat(EpochFence.handOver(7, 12)).isEqualTo(1_012);
+        int afterDrills = IntStream.range(0, 5_000_000).reduce(0, (epoch, drill) -> EpochFence.handOver(7, epoch));
+        assertThat(EpochFence.refusal(afterDrills)).isNull();
+        assertThat(EpochFence.handOver(7, afterDrills)).isGreaterThan(afterDrills);
         assertThat(EpochFence.refusal(1 << 30)).isNull();
         assertThat(EpochFence.refusal((1 << 30) + 1)).isEqualTo(StatusCode.EPOCH_TOO_HIGH.of(1073741825, 1 << 30));
     }

@@ -43,7 +43,7 @@ public final class AdvertisedHosts {
             return null;
         }
         if (ownPorts.contains(node.port()) && isHere(address)) {
-            return "it is this broker's own address: source and destination are the same cluster, or its"
+            return "it is this broker's own address: its name now reaches this cluster, or the source's"
                     + " advertised.listeners are wrong";
         }
         if (!allowed.isEmpty()) {

@@ -14,12 +14,14 @@ final class BrokerLine {
     private final Node node;
     private final ClientOptions options;
     private final EventLoopGroup group;
+    private final OwnCluster own;
     private final HostAddresses addresses = new HostAddresses();
     private final Backoff backoff = new Backoff(Platform.current().newRandom());
     private CompletableFuture<NettyConnection> shared;
     private boolean closed;
 
-    BrokerLine(Node node, ClientOptions options, EventLoopGroup group) {
+    BrokerLine(Node node, ClientOptions options, EventLoopGroup group, OwnCluster own) {
+        this.own = own;
         this.node = node;
         this.options = options;
         this.group = group;
@@ -66,6 +68,7 @@ final class BrokerLine {
             }
         }
         return pause.thenCompose(ready -> new Connecting(options, node, group, addresses).start())
+                .thenCompose(own::refuse)
                 .whenComplete((connection, error) -> {
                     if (error != null) {
                         backoff.failed(Platform.nanoTime());

@@ -18,11 +18,13 @@ public final class ClusterUnreachable extends ConnectionClosed {
 
     private final String faults;
     private final String remedy;
+    private final boolean ownCluster;
 
-    private ClusterUnreachable(String brokers, String faults, String remedy) {
+    private ClusterUnreachable(String brokers, String faults, String remedy, boolean ownCluster) {
         super("no " + brokers + " is reachable: " + faults + (remedy == null ? "" : ". " + remedy), null);
         this.faults = faults;
         this.remedy = remedy;
+        this.ownCluster = ownCluster;
     }
 
     static ClusterUnreachable of(List<Throwable> failures) {
@@ -35,6 +37,7 @@ public final class ClusterUnreachable extends ConnectionClosed {
                 byReason.putIfAbsent(String.valueOf(failure.getMessage()), new ArrayList<>());
             }
         }
+        boolean ownCluster = byReason.containsKey(OwnCluster.REACHED.reason());
         List<String> faults = new ArrayList<>();
         Set<String> remedies = new LinkedHashSet<>();
         byReason.keySet().stream().limit(REASONS_MAX).forEach(reason -> {
@@ -47,7 +50,10 @@ public final class ClusterUnreachable extends ConnectionClosed {
                     .forEach(remedies::add);
         });
         return new ClusterUnreachable(
-                "broker", String.join(", ", faults), remedies.isEmpty() ? null : String.join(". ", remedies));
+                "broker",
+                String.join(", ", faults),
+                remedies.isEmpty() ? null : String.join(". ", remedies),
+                ownCluster);
     }
 
     private static String addresses(List<ConnectFailed> failures) {
@@ -61,7 +67,12 @@ public final class ClusterUnreachable extends ConnectionClosed {
 
     /** The same failure, with a message that names the cluster as a mirror's source. */
     public ClusterUnreachable ofSource() {
-        return new ClusterUnreachable("source broker", faults, remedy);
+        return new ClusterUnreachable("source broker", faults, remedy, ownCluster);
+    }
+
+    /** Whether one of the addresses leads to the client's own cluster. */
+    public boolean reachesOwnCluster() {
+        return ownCluster;
     }
 
     /** The addresses, each group with its reason. */

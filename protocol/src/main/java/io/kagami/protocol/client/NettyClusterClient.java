@@ -30,6 +30,7 @@ public final class NettyClusterClient implements ClusterClient {
 
     private final ClientOptions options;
     private final EventLoopGroup group;
+    private final OwnCluster own;
     private final List<BrokerLine> bootstrap = new ArrayList<>();
     private final Map<Integer, BrokerLine> brokers = new HashMap<>(); // guarded by this
     private final Set<NettyConnection> handedOut = ConcurrentHashMap.newKeySet();
@@ -38,12 +39,18 @@ public final class NettyClusterClient implements ClusterClient {
 
     /** @throws IllegalArgumentException when a bootstrap server is not host:port, or there is none */
     public NettyClusterClient(ClientOptions options, EventLoopGroup group) {
+        this(options, group, null);
+    }
+
+    /** @param ownClusterId the brokers of this cluster count as unreachable; null for none */
+    public NettyClusterClient(ClientOptions options, EventLoopGroup group, String ownClusterId) {
+        this.own = new OwnCluster(ownClusterId);
         this.options = options;
         this.group = group;
         int id = 0;
         for (String server : options.bootstrapServers()) {
             id--;
-            bootstrap.add(new BrokerLine(HostPort.parse(server, id), options, group));
+            bootstrap.add(new BrokerLine(HostPort.parse(server, id), options, group, own));
         }
         if (bootstrap.isEmpty()) {
             throw new IllegalArgumentException("no bootstrap server");
@@ -266,7 +273,7 @@ public final class NettyClusterClient implements ClusterClient {
                 if (line != null) {
                     line.close();
                 }
-                brokers.put(node.id(), new BrokerLine(node, options, group));
+                brokers.put(node.id(), new BrokerLine(node, options, group, own));
             }
         }
         if (closed) {

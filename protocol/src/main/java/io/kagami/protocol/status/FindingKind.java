@@ -48,7 +48,7 @@ public enum FindingKind {
     MISSING_ACL,
     /** A destination topic with the same or a colliding name. */
     NAME_CLASH,
-    /** A node that could not be checked. */
+    /** A node that could not be checked, or cannot serve its share groups. */
     NODE,
     /** A source topic or partition that is selected but not mirrored. */
     NOT_MIRRORED,

@@ -203,6 +203,8 @@ public enum Remedy {
     ADD_VOTERS("Grow it to three with kafka-metadata-quorum.sh add-controller"),
     CHECK_HUNG_DISK(
             "Check the disk, its mount and the kernel log; the node resumes when the call returns. Otherwise kill the node, and repair or replace the disk"),
+    CHECK_COORDINATORS(
+            "Check the network between the brokers, the ISR of __consumer_offsets and coordinator.state.max.bytes"),
     CHECK_NODE("Check again when the node responds and runs the same release"),
     FREE_COORDINATOR(
             "Raise the heap or coordinator.state.max.bytes",

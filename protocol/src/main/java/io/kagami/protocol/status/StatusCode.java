@@ -426,6 +426,9 @@ public enum StatusCode {
     TOO_FEW_VOTERS(
             "the metadata quorum has too few voters ({count}), so the loss of one node can block a failover",
             Remedy.ADD_VOTERS),
+    SHARE_STATE_STALLED(
+            "delivery to share groups has stalled, because their coordinators do not store their state: {groups}",
+            Remedy.CHECK_COORDINATORS),
     NODE_UNCHECKED("its limits and logs were not checked: {reason}", Remedy.CHECK_NODE),
     SHARDS_NOT_LOADED(
             "the coordinator has not loaded these partitions, so their clients wait and their size is unknown"),

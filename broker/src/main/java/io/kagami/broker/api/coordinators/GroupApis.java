@@ -2,6 +2,7 @@ package io.kagami.broker.api.coordinators;
 
 import io.kagami.broker.api.Handler;
 import io.kagami.broker.api.PatternLoop;
+import io.kagami.broker.api.PendingFailovers;
 import io.kagami.broker.api.groups.CommitHandler;
 import io.kagami.broker.api.groups.ConsumerGroupHandler;
 import io.kagami.broker.api.groups.GroupHandler;
@@ -31,14 +32,17 @@ import org.apache.kafka.common.protocol.ApiKeys;
 public final class GroupApis implements AutoCloseable {
     private final GroupCoordinator coordinator;
     private final TxnCoordinator transactions;
+    private final PendingFailovers failovers;
     private final PatternLoop patterns;
     private final Map<Short, Handler> handlers;
 
     private GroupApis(
             GroupCoordinator coordinator,
             TxnCoordinator transactions,
+            PendingFailovers failovers,
             PatternLoop patterns,
             Map<Short, Handler> handlers) {
+        this.failovers = failovers;
         this.patterns = patterns;
         this.coordinator = coordinator;
         this.transactions = transactions;
@@ -69,19 +73,22 @@ public final class GroupApis implements AutoCloseable {
         PatternLoop patterns = new PatternLoop();
         ConsumerGroupHandler consumers = new ConsumerGroupHandler(coordinator, patterns);
         CommitHandler commits = new CommitHandler(cluster, coordinator);
+        PendingFailovers failovers = new PendingFailovers(partitions);
         TransactionHandler producers = new TransactionHandler(
                 transactions,
                 coordinator,
                 commits,
                 partitions,
                 new ProducerIds(cluster),
-                new MirroredCommits(cluster.nodeId(), partitions, calls, clocks.wall()));
+                new MirroredCommits(cluster.nodeId(), partitions, calls, clocks.wall()),
+                failovers);
         TransactionAdminHandler admin = new TransactionAdminHandler(transactions, partitions, patterns, clocks.wall());
         FindCoordinatorHandler find =
                 new FindCoordinatorHandler(cluster, coordinator, transactions, options.advertised());
         return new GroupApis(
                 coordinator,
                 transactions,
+                failovers,
                 patterns,
                 Map.ofEntries(
                         Map.entry(ApiKeys.FIND_COORDINATOR.id, find),
@@ -134,6 +141,11 @@ public final class GroupApis implements AutoCloseable {
     /** Groups as the mirrors see them. */
     public CoordinatorGroups local() {
         return new CoordinatorGroups(coordinator);
+    }
+
+    /** Produce shares it. */
+    public PendingFailovers failovers() {
+        return failovers;
     }
 
     /** Lets the mirrors delay the expiry of committed offsets. */

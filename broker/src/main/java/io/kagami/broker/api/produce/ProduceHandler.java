@@ -1,12 +1,14 @@
 package io.kagami.broker.api.produce;
 
 import io.kagami.broker.api.Handler;
+import io.kagami.broker.api.PendingFailovers;
 import io.kagami.broker.api.produce.ProduceCheck.RecordFault;
 import io.kagami.broker.api.produce.ProduceCheck.Verdict;
 import io.kagami.broker.api.produce.RefusedWriteLog.Client;
 import io.kagami.broker.api.transactions.TransactionalAppends;
 import io.kagami.broker.coordinator.TxnCoordinator;
 import io.kagami.broker.core.cluster.OwnTopics;
+import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.net.CloseConnection;
 import io.kagami.broker.net.Session;
 import io.kagami.broker.partition.Partition;
@@ -14,6 +16,7 @@ import io.kagami.broker.partition.Partitions;
 import io.kagami.broker.partition.ReadOnlyTopicException;
 import io.kagami.log.Appended;
 import io.kagami.log.core.BatchHeader;
+import io.kagami.mirror.ports.ClientWrite;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.protocol.Causes;
 import io.kagami.protocol.Request;
@@ -65,16 +68,20 @@ public final class ProduceHandler implements Handler {
     private final InstantSource clock;
     private final TransactionalAppends transactions;
     private final ForwardedWrites forwards;
+    private final PendingFailovers failovers;
     private final RefusedWriteLog refusedWrites;
+    private final RefusedProducers refusedProducers = new RefusedProducers();
 
     /** @param inflatedBytesMax what the records of one batch may inflate to while they are checked */
     public ProduceHandler(
             Partitions partitions,
             TxnCoordinator transactions,
             ForwardedWrites forwards,
+            PendingFailovers failovers,
             int inflatedBytesMax,
             InstantSource clock) {
         this.forwards = forwards;
+        this.failovers = failovers;
         this.transactions = new TransactionalAppends(transactions::within);
         this.partitions = partitions;
         this.inflatedBytesMax = inflatedBytesMax;
@@ -175,11 +182,12 @@ public final class ProduceHandler implements Handler {
         if (route == null) {
             return append(partition, batch, call, answer);
         }
-        Verdict refusal = transactional(batch)
-                ? Verdict.refused(
-                        Errors.INVALID_REQUEST,
-                        StatusCode.FORWARD_TRANSACTIONAL.of(partition.topic()).text())
-                : checker(partition, call).checkHeader(batch, call.version());
+        if (transactional(batch)) {
+            String reason =
+                    StatusCode.FORWARD_TRANSACTIONAL.of(partition.topic()).text();
+            return refuseReadOnly(partition, batch, reason, call, answer);
+        }
+        Verdict refusal = checker(partition, call).checkHeader(batch, call.version());
         if (refusal != null) {
             refuse(answer, refusal);
             return CompletableFuture.completedFuture(null);
@@ -220,6 +228,19 @@ public final class ProduceHandler implements Handler {
             }
             return CompletableFuture.completedFuture(null);
         }
+        if (partition.mode() == Partition.Mode.MIRRORED) {
+            TopicImage topic = partitions.image().topics().get(partition.topic());
+            String reason = ReadOnlyTopicException.mirrored(partition.topic(), topic == null ? null : topic.mirror());
+            return refuseReadOnly(partition, verdict.batch(), reason, call, answer);
+        }
+        if (!refusedProducers.admit(partition, verdict.batch())) {
+            answer.setLogAppendTimeMs(-1);
+            refuse(
+                    answer,
+                    ClientWrite.NOT_SENT,
+                    "The producer must first resend its oldest batch for " + partition + ".");
+            return CompletableFuture.completedFuture(null);
+        }
         boolean awaitsReplicas = body.acks() == -1;
         if (awaitsReplicas && partition.underMinIsr()) {
             answer.setLogAppendTimeMs(-1);
@@ -246,6 +267,25 @@ public final class ProduceHandler implements Handler {
                     }
                     fill(answer, partition, appended, failure);
                     return (Void) null;
+                })
+                .toCompletableFuture();
+    }
+
+    /** @param reason the message of the permanent error, which the client gets unless a failover is pending */
+    private CompletableFuture<Void> refuseReadOnly(
+            Partition partition, ByteBuffer batch, String reason, Call call, PartitionProduceResponse answer) {
+        refusedProducers.add(partition, batch);
+        long startOffset = partition.view().startOffset();
+        return failovers
+                .includes(partition.topic())
+                .thenAccept(pending -> {
+                    String message = pending
+                            ? "Topic " + partition.topic()
+                                    + " is read-only until its failover has finished. Retry the write."
+                            : reason;
+                    refusedWrites.record(partition.topic(), call.client(), message);
+                    refuse(answer, pending ? ClientWrite.NOT_SENT : Errors.INVALID_REQUEST, message);
+                    answer.setLogAppendTimeMs(-1).setLogStartOffset(pending ? -1 : startOffset);
                 })
                 .toCompletableFuture();
     }

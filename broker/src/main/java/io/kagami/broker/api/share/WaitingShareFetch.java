@@ -53,6 +53,7 @@ final class WaitingShareFetch {
     private final CompletableFuture<Map<PartitionId, PartitionData>> result = new CompletableFuture<>();
     private int bytes;
     private int records;
+    private boolean waited;
 
     WaitingShareFetch(Context context, ShareFetchRequestData request, ShareSession session, Session connection) {
         this.context = context;
@@ -94,13 +95,32 @@ final class WaitingShareFetch {
         if (leftMs <= 0 || !found.isEmpty() || hasMinBytes(readers)) {
             readers.forEach((key, reader) -> read(key, reader, () -> acquire(key, reader)));
         }
+        // An immediate error would make the client poll in a tight loop.
+        if (leftMs <= 0 || !found.isEmpty() || waited) {
+            readers.forEach(this::failIfStalled);
+        }
         if (leftMs <= 0 || !found.isEmpty() || readers.isEmpty() || request.maxRecords() <= 0) {
             if (found.isEmpty() && request.shareSessionEpoch() == ShareRequestMetadata.INITIAL_EPOCH) {
                 readers.keySet().forEach(key -> found.put(key, empty(key)));
             }
             result.complete(found);
         } else {
+            waited = true;
             await(readers.values(), Math.min(leftMs, LOOK_MS));
+        }
+    }
+
+    /**
+     * A node that is cut off from its peers does not learn of its successor. This error makes the client refresh its metadata
+     * and, unlike NOT_LEADER_OR_FOLLOWER, names no leader.
+     */
+    private void failIfStalled(PartitionId key, ShareReader reader) {
+        if (reader.isStalled()) {
+            found.putIfAbsent(
+                    key,
+                    empty(key)
+                            .setErrorCode(Errors.REPLICA_NOT_AVAILABLE.code())
+                            .setErrorMessage("This broker cannot store the share group's state at its coordinator."));
         }
     }
 

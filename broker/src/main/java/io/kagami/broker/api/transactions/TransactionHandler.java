@@ -1,6 +1,7 @@
 package io.kagami.broker.api.transactions;
 
 import io.kagami.broker.api.CoordinatorResponses;
+import io.kagami.broker.api.PendingFailovers;
 import io.kagami.broker.api.groups.CommitHandler;
 import io.kagami.broker.coordinator.GroupCoordinator;
 import io.kagami.broker.coordinator.OffsetsTopic;
@@ -84,6 +85,7 @@ public final class TransactionHandler {
     private final Partitions partitions;
     private final ProducerIds ids;
     private final MirroredCommits mirrored;
+    private final PendingFailovers failovers;
 
     public TransactionHandler(
             TxnCoordinator transactions,
@@ -91,13 +93,15 @@ public final class TransactionHandler {
             CommitHandler commits,
             Partitions partitions,
             ProducerIds ids,
-            MirroredCommits mirrored) {
+            MirroredCommits mirrored,
+            PendingFailovers failovers) {
         this.transactions = transactions;
         this.groups = groups;
         this.commits = commits;
         this.partitions = partitions;
         this.ids = ids;
         this.mirrored = mirrored;
+        this.failovers = failovers;
     }
 
     public CompletionStage<ApiMessage> init(Request request, Session session) {
@@ -183,8 +187,31 @@ public final class TransactionHandler {
         });
     }
 
-    /** All or none: when one cannot be written to, the others get OPERATION_NOT_ATTEMPTED. */
+    /** While a failover is pending, the producer retries this request, so that the timeout of its transaction does not start. */
     private CompletionStage<AddPartitionsToTxnTopicResultCollection> add(
+            Producer who,
+            AddPartitionsToTxnTopicCollection topics,
+            boolean verifyOnly,
+            short version,
+            boolean knowsFenced) {
+        return Tasks.all(topics.stream()
+                        .filter(this::hasReadOnlyPartition)
+                        .map(topic -> failovers.includes(topic.name()).toCompletableFuture())
+                        .toList())
+                .thenCompose(pending -> pending.contains(true)
+                        ? CompletableFuture.completedFuture(rows(topics, at -> Errors.COORDINATOR_LOAD_IN_PROGRESS))
+                        : addAll(who, topics, verifyOnly, version, knowsFenced));
+    }
+
+    private boolean hasReadOnlyPartition(AddPartitionsToTxnTopic requested) {
+        TopicImage topic = partitions.image().topics().get(requested.name());
+        return requested.partitions().stream()
+                .anyMatch(number -> has(topic, number)
+                        && topic.partition(number).mirroring().readOnly());
+    }
+
+    /** All or none: when one cannot be written to, the others get OPERATION_NOT_ATTEMPTED. */
+    private CompletionStage<AddPartitionsToTxnTopicResultCollection> addAll(
             Producer who,
             AddPartitionsToTxnTopicCollection topics,
             boolean verifyOnly,
@@ -261,6 +288,7 @@ public final class TransactionHandler {
         Optional<Partition> leader = partitions.get(at.topic(), at.partition());
         return leader.isPresent()
                         && leader.get().mode() == Partition.Mode.MIRRORED
+                        && topic.role().isMirrored()
                         && !topic.role().isForwarded()
                 ? Errors.INVALID_REQUEST
                 : Errors.NONE;

@@ -49,6 +49,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AddPartitionsToTxnRequestData;
@@ -94,6 +95,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 import org.slf4j.event.KeyValuePair;
 
@@ -222,6 +225,7 @@ class ChangesOfMirrorTopicsTest {
                 TestNodes.groups(listener -> new HostPort("here", 9092), GroupLimits.DEFAULT, 1, 0),
                 TestNodes.TRANSACTIONS,
                 TestNodes.clocks(clock));
+        groups.failovers().probeSourcesWith(mirror -> CompletableFuture.completedFuture(true));
         groups.openTransactions();
         handlers.putAll(groups.handlers());
         handlers.putAll(MetadataApis.handlers(
@@ -246,6 +250,7 @@ class ChangesOfMirrorTopicsTest {
                         new ForwardedWrites(partitions, (mirror, writes) -> {
                             throw new AssertionError("No topic is forwarded.");
                         }),
+                        groups.failovers(),
                         1 << 20,
                         clock));
         handlers.put(new DeleteRecordsRequestData().apiKey(), new DeleteRecordsHandler(partitions));
@@ -289,10 +294,12 @@ class ChangesOfMirrorTopicsTest {
                 if (!api.equals("CreateTopics")) {
                     create(ordinary, null);
                 }
+                Errors refusal =
+                        api.equals("Produce") && each == Phase.STOPPING ? Errors.NOT_ENOUGH_REPLICAS : row.otherwise();
                 Map<String, Short> codes = row.change().make(mirrored, ordinary);
                 assertThat(Errors.forCode(codes.get(mirrored)))
                         .as("%s of a topic that is %s", api, each)
-                        .isEqualTo(row.allowed().contains(each) ? Errors.NONE : row.otherwise());
+                        .isEqualTo(row.allowed().contains(each) ? Errors.NONE : refusal);
                 assertThat(Errors.forCode(codes.get(ordinary)))
                         .as("%s of an ordinary topic beside one that is %s", api, each)
                         .isEqualTo(Errors.NONE);
@@ -319,9 +326,13 @@ class ChangesOfMirrorTopicsTest {
                 .contains(new KeyValuePair("topic", mirrored), new KeyValuePair("clientId", "app")));
     }
 
-    @Test
-    void noTransactionTakesInAMirrorTopic() {
-        phase = Phase.MIRRORING;
+    @ParameterizedTest
+    @CsvSource({
+        "MIRRORING, INVALID_REQUEST, OPERATION_NOT_ATTEMPTED",
+        "STOPPING, COORDINATOR_LOAD_IN_PROGRESS, COORDINATOR_LOAD_IN_PROGRESS"
+    })
+    void noTransactionTakesInAMirrorTopic(Phase in, Errors ofMirrored, Errors ofOrdinary) {
+        phase = in;
         String mirrored = mirrorTopic();
         create("ordinary", null);
         AddPartitionsToTxnRequestData body = new AddPartitionsToTxnRequestData().setV3AndBelowTransactionalId("t");
@@ -336,8 +347,7 @@ class ChangesOfMirrorTopicsTest {
                         topic.name(),
                         Errors.forCode(
                                 topic.resultsByPartition().iterator().next().partitionErrorCode())));
-        assertThat(codes)
-                .isEqualTo(Map.of(mirrored, Errors.INVALID_REQUEST, "ordinary", Errors.OPERATION_NOT_ATTEMPTED));
+        assertThat(codes).isEqualTo(Map.of(mirrored, ofMirrored, "ordinary", ofOrdinary));
     }
 
     /** As the commands and the engine leave it in this state. */

@@ -57,7 +57,7 @@ class ForwardMutantsTest extends MutantSuite {
                     Set.of(Invariant.RETRIABLE_ERRORS, Invariant.EXACTLY_ONCE),
                     1,
                     world -> ForwardTest.failFirstBatch(world, WriteFault.REJECTED),
-                    Mutant.edit("mirror/forward/SequenceGate", "!follows && !realGap", "false")),
+                    Mutant.edit("log/core/SequenceGate", "!follows && !realGap", "false")),
             inSwarm(
                     "equal sequences make a duplicate",
                     Set.of(Invariant.DURABILITY),

@@ -3,12 +3,18 @@ package io.kagami.sim.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.kagami.broker.BrokerAccess;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.client.ShareMember;
 import io.kagami.sim.client.ShareMember.Delivery;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.net.Network;
+import io.kagami.sim.world.Node;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +29,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The delivery of records to the share group q on three nodes. */
 class ShareDeliveryTest {
@@ -185,5 +193,40 @@ class ShareDeliveryTest {
 
             assertThat(world.nowMs() - beganMs).isBetween(50_000L, 100_000L);
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void aLeaderThatIsCutOffFromItsPeersReportsItAndSendsItsMembersAway(boolean outgoing) {
+        simulate(() -> {
+            produce(1);
+            assertThat(offsets(member)).containsExactly(0L);
+            assertThat(accept(member, 0)).isEqualTo(Errors.NONE);
+            Node isolated = world.leader(QUEUE.topic(), 0);
+            InetAddress own = isolated.machine().address();
+            Network network = world.world.network();
+            List<Network.Link> links = world.world.nodes().stream()
+                    .map(node -> node.machine().address())
+                    .filter(peer -> !peer.equals(own))
+                    .map(peer -> outgoing ? network.link(own, peer) : network.link(peer, own))
+                    .toList();
+            links.forEach(Network.Link::cut);
+            assertThat(member.fetch(QUEUE, 1, false, 3_000)).isEmpty();
+            assertThat(findings(isolated)).isEmpty();
+            assertThatThrownBy(() -> member.fetch(QUEUE, 1, false, 60_000))
+                    .isInstanceOfSatisfying(
+                            RequestFailed.class, e -> assertThat(e.error()).isEqualTo(Errors.REPLICA_NOT_AVAILABLE));
+            assertThat(findings(isolated)).containsExactly(StatusCode.SHARE_STATE_STALLED.of("q"));
+
+            world.run(15_000);
+            produce(1);
+            assertThat(offsets(member)).containsExactly(1L);
+            links.forEach(Network.Link::restore);
+            world.await("the end of the report", () -> findings(isolated).isEmpty());
+        });
+    }
+
+    private static List<Notice> findings(Node node) {
+        return node.process().call(() -> BrokerAccess.shareFindings(node.broker()));
     }
 }

@@ -107,12 +107,12 @@ class StopSequenceTest {
     void theEpochIsAboveEveryMirroredOne() {
         record Row(At at, int seen, int raise) {}
         for (Row row : List.of(
-                new Row(MIRRORED, 7, 18),
-                new Row(new At(100, 100, 7, 7), 7, 8),
-                new Row(new At(100, 100, 7, 7), 30, 31), // seen in a batch that was not appended
-                new Row(new At(0, 0, -1, 10), -1, 11), // never anything
+                new Row(MIRRORED, 7, 1_017),
+                new Row(new At(100, 100, 7, 7), 7, 1_007),
+                new Row(new At(100, 100, 7, 7), 30, 1_030), // seen in a batch that was not appended
+                new Row(new At(0, 0, -1, 10), -1, 1_010), // never anything
                 // an earlier run raised it, and crashed then: once more is no harm
-                new Row(new At(100, 100, 7, 18), 7, 19),
+                new Row(new At(100, 100, 7, 18), 7, 1_018),
                 // an earlier run has written markers: its epoch stays
                 new Row(new At(102, 102, 18, 18), 7, 18),
                 new Row(new At(102, 102, 18, 25), 7, 25))) {

@@ -221,7 +221,10 @@ class MirrorMutantsTest extends MutantSuite {
                             "broker/core/cluster/TopicRecord",
                             "each.epoch() > partitions.get(number).leaderEpoch()",
                             "true"),
-                    edit("mirror/core/EpochFence", "Math.max(lastBatchEpoch, localEpoch)", "lastBatchEpoch")),
+                    edit(
+                            "mirror/core/EpochFence",
+                            "Math.max(lastBatchEpoch, localEpoch)",
+                            "lastBatchEpoch + 1 - STOP_MARGIN")),
             mutant(
                     "the partitions of a silent leader are omitted",
                     Invariant.HONEST_LAG,

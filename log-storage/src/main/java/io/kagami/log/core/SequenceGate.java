@@ -1,6 +1,4 @@
-package io.kagami.mirror.forward;
-
-import io.kagami.log.core.ProducerEntry;
+package io.kagami.log.core;
 
 /**
  * Keeps a batch from overtaking a predecessor that has failed. A broker without state for the producer would accept it, and one with state would respond with
@@ -8,7 +6,7 @@ import io.kagami.log.core.ProducerEntry;
  *
  * <p>A client resends from its oldest unacknowledged batch. A gap is therefore real if the batch behind it arrives twice, and no earlier one in between.
  */
-final class SequenceGate {
+public final class SequenceGate {
     /** Sequences wrap around, so only this distance counts as a retry. */
     private static final int RETRY_DISTANCE = 1 << 24;
 
@@ -20,7 +18,7 @@ final class SequenceGate {
      * @param stored the producer's state in this cluster's log, which has all acknowledged batches
      * @param newLeader whether the client may still await a previous leader's response to its first batch, so that a retry proves no gap
      */
-    boolean admit(short batchEpoch, int first, int count, ProducerEntry stored, boolean newLeader) {
+    public boolean admit(short batchEpoch, int first, int count, ProducerEntry stored, boolean newLeader) {
         if (batchEpoch < epoch) {
             return true; // the log fences it
         }
@@ -42,7 +40,7 @@ final class SequenceGate {
         return true;
     }
 
-    void onFailed(short batchEpoch, int first) {
+    public void onFailed(short batchEpoch, int first) {
         if (batchEpoch == epoch && isAtMost(first, next)) {
             next = first;
         }

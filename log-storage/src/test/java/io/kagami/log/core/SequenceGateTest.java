@@ -1,8 +1,7 @@
-package io.kagami.mirror.forward;
+package io.kagami.log.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.kagami.log.core.ProducerEntry;
 import java.util.List;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
