@@ -178,6 +178,10 @@ public sealed class MirrorContext permits LeaderContext {
         return RoleRules.decide(topic.role(), command, name);
     }
 
+    public boolean isForwarded(String topic) {
+        return cluster().topic(topic).filter(LocalTopic::isForwarded).isPresent();
+    }
+
     public boolean isRestoring(String topic) {
         return cluster()
                 .topic(topic)

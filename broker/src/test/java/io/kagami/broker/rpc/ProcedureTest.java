@@ -3,6 +3,8 @@ package io.kagami.broker.rpc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.mirror.EncodedState;
+import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.core.group.ShareState;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Method;
 import java.lang.reflect.ParameterizedType;
@@ -16,6 +18,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.apache.kafka.common.Uuid;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -90,5 +93,20 @@ class ProcedureTest {
         constructor.setAccessible(true);
         return constructor.newInstance(samples(
                 Arrays.stream(components).map(RecordComponent::getGenericType).toArray(Type[]::new)));
+    }
+
+    /** A position as format 8 sends it. */
+    record UntypedPosition(long offset, int leaderEpoch, String metadata) {}
+
+    @Test
+    void aPositionCrossesBetweenReleases() throws Exception {
+        for (GroupPosition position :
+                List.of(GroupPosition.consumer(5, 2, "m"), ShareState.at(5).toOffset())) {
+            UntypedPosition old = new UntypedPosition(5, position.leaderEpoch(), position.metadata());
+            assertThat(CallMapper.MAPPER.readValue(Procedure.encode(old).array(), GroupPosition.class))
+                    .isEqualTo(position);
+            assertThat(CallMapper.MAPPER.readValue(Procedure.encode(position).array(), UntypedPosition.class))
+                    .isEqualTo(old);
+        }
     }
 }

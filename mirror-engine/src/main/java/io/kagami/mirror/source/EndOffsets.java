@@ -1,5 +1,8 @@
 package io.kagami.mirror.source;
 
+import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.protocol.client.admin.AdminDriver.Job;
 import io.kagami.protocol.client.admin.Limits;
 import io.kagami.protocol.client.admin.OffsetQuery;
@@ -8,7 +11,10 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /** Reads high watermarks, or the offsets at a timestamp, from the source's leaders with ListOffsets, which a byte quota does not empty. Used on the mirror's loop only. */
@@ -27,6 +33,25 @@ public final class EndOffsets {
     /** Calls {@code done} once, with an entry for each partition. The leaders are those of the last metadata. */
     public static void read(SourceCluster source, Collection<SourceKey> keys, Consumer<Map<SourceKey, End>> done) {
         read(source, keys, OffsetQuery.HIGH_WATERMARK, done);
+    }
+
+    /** As {@link #read}, for partitions of local topics. It omits those whose end offset is not known. */
+    public static CompletableFuture<Map<PartitionName, Long>> known(
+            MirrorContext mirror, SourceCluster source, Stream<PartitionName> partitions) {
+        List<SourceKey> keys = partitions
+                .distinct()
+                .flatMap(at ->
+                        mirror.cluster().topic(at.topic()).map(topic -> SourceKey.of(topic, at.partition())).stream())
+                .toList();
+        if (keys.isEmpty()) {
+            return CompletableFuture.completedFuture(Map.of());
+        }
+        return Stages.<Map<SourceKey, End>>of(ends -> read(source, keys, ends::complete))
+                .thenApply(ends -> keys.stream()
+                        .filter(key -> ends.get(key).offset() >= 0)
+                        .collect(Collectors.toMap(
+                                key -> new PartitionName(key.topic(), key.partition()),
+                                key -> ends.get(key).offset())));
     }
 
     /** As {@link #read}, for the log start offsets. */

@@ -49,19 +49,8 @@ public final class SourceGroups {
     private static final int NAMED_ROWS_PER_REQUEST = 10_000;
     /** The group types that the destination can coordinate only once all its nodes have format 8. */
     public enum Unsupported {
-        SHARE(0),
-        STREAMS(1);
-
-        private final int code;
-
-        Unsupported(int code) {
-            this.code = code;
-        }
-
-        /** The stored value. */
-        public int code() {
-            return code;
-        }
+        SHARE,
+        STREAMS;
 
         /** ListGroups reports the group type from version 5 on, and before that only the protocol type. */
         public static Optional<Unsupported> of(ListedGroup group) {

@@ -173,8 +173,8 @@ public final class FailoverChanges {
                     .forEach(topic -> configs.problems(List.of(topic))
                             .forEach(problem -> problems.put(topic, problem.toString())));
             groupRounds.now(() -> {
-                topics.forEach(
-                        topic -> groups.problems().of(List.of(topic)).forEach(text -> problems.put(topic, text)));
+                topics.forEach(topic ->
+                        groups.problems().of(List.of(topic)).forEach(notice -> problems.put(topic, notice.text())));
                 List<String> inSync = topics.stream()
                         .filter(topic -> !problems.containsKey(topic))
                         .toList();

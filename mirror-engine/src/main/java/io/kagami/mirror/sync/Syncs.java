@@ -6,7 +6,6 @@ import io.kagami.mirror.core.config.EffectiveConfigs;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.MirrorExecutor;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.meters.MirrorMeters;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
@@ -21,6 +20,7 @@ import io.kagami.mirror.sync.acls.AclSync;
 import io.kagami.mirror.sync.configs.AcceptancePreview;
 import io.kagami.mirror.sync.configs.ConfigSync;
 import io.kagami.mirror.sync.configs.GroupConfigSync;
+import io.kagami.mirror.sync.core.GroupProblems;
 import io.kagami.mirror.sync.covered.Coverage;
 import io.kagami.mirror.sync.covered.CoveredOffsets;
 import io.kagami.mirror.sync.covered.CoveredStore;
@@ -35,7 +35,6 @@ import io.kagami.mirror.sync.moves.GroupsOnSource;
 import io.kagami.mirror.sync.moves.SourceReaders;
 import io.kagami.mirror.sync.offsets.CommitTail;
 import io.kagami.mirror.sync.offsets.GapOffsets;
-import io.kagami.mirror.sync.offsets.GroupProblems;
 import io.kagami.mirror.sync.offsets.GroupSync;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.mirror.sync.timer.SyncTimer;
@@ -222,7 +221,7 @@ public final class Syncs {
 
     /** Stores the source's offsets for a topic that is not mirrored yet, and which therefore no round writes. */
     public CompletableFuture<Void> storeOffsets(Map<SyncedOffsets.Key, SyncedOffset> offsets) {
-        return Stages.of(stored -> synced.store(offsets, stored::completeExceptionally, () -> stored.complete(null)));
+        return synced.store(offsets);
     }
 
     /** Brings the synced offsets of stopping partitions into the ranges of their logs, and back to the covered round. */
@@ -400,10 +399,14 @@ public final class Syncs {
                 .forEach(problem -> problems.add((problem.absent() ? StatusCode.SYNC_POSTPONED : StatusCode.SYNC_FAILED)
                         .of("configs: " + problem)));
         GroupProblems ofGroups = groupSync.problems();
-        ofGroups.failures(topics).forEach(text -> problems.add(StatusCode.SYNC_FAILED.of("groups: " + text)));
-        ofGroups.postponed(topics).forEach(text -> problems.add(StatusCode.SYNC_POSTPONED.of("groups: " + text)));
+        ofGroups.failures(topics).forEach(cause -> problems.add(ofGroups(StatusCode.SYNC_FAILED, cause)));
+        ofGroups.postponed(topics).forEach(cause -> problems.add(ofGroups(StatusCode.SYNC_POSTPONED, cause)));
         acls.problem().ifPresent(text -> problems.add(StatusCode.SYNC_FAILED.of("acls: " + text)));
         return problems;
+    }
+
+    private static Notice ofGroups(StatusCode code, Notice cause) {
+        return code.of("groups: " + cause.text()).causedBy(List.of(cause));
     }
 
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */

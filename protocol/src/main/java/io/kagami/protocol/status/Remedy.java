@@ -145,6 +145,9 @@ public enum Remedy {
     WRITE_DEAD_LETTERS("Let these applications write their failed records to a topic themselves"),
     SET_GROUP_CONFIGS(
             "Set them on the target before these applications start there, or allow the mirror's principal DESCRIBE_CONFIGS and ALTER_CONFIGS on the groups"),
+    EXCLUDE_OR_DELETE_GROUP(
+            "Add it to groups.exclude",
+            new Destructive("Otherwise delete the group on the destination", "loses its offsets there")),
     FREE_GROUP_IDS(
             "Enable share groups on the target, or add the groups to groups.exclude",
             new Destructive("Otherwise delete those groups on the target", "loses their offsets")),

@@ -413,6 +413,23 @@ public enum StatusCode {
     LAG_TOO_HIGH("the lag is above --max-lag<; {stall}>"),
     SYNC_FAILED("the last sync failed: {reason}"),
     SYNC_POSTPONED("the last sync left work for a later round: {reason}"),
+    SYNC_NOT_MIRRORING("{topic}-{partition} was not mirroring"),
+    SYNC_TOPIC_GONE("the offsets for topic {topic} are kept, because {reason}"),
+    SYNC_TOPIC_UNCONFIRMED("the offsets for topic {topic} were not synced: {reason}"),
+    SYNC_OFFSET_UNSTABLE(
+            "the offset of group {group} for {topic}-{partition} waits for an open transaction on the source (UNSTABLE_OFFSET_COMMIT)"),
+    SYNC_OFFSET_UNREADABLE(
+            "the offset of group {group} for {topic}-{partition} cannot be read from the source: {reason}"),
+    SYNC_READ_INCOMPLETE("not all groups were read: {reason}"),
+    SYNC_GROUP_DENIED("{acl}, or add the group to groups.exclude"),
+    SYNC_GROUP_ID_LIMIT(
+            "group {group} is not synced, because the mirror has reached its limit on long group IDs; add it to groups.exclude"),
+    SYNC_GROUP_TYPE("group {group} is a share group on only one of the clusters", Remedy.EXCLUDE_OR_DELETE_GROUP),
+    SYNC_GROUP_UNREADABLE("group {group} cannot be read on the destination: {reason}"),
+    SYNC_GROUP_CHANGED("group {group} changed on the destination during the sync"),
+    SYNC_NOT_COMMITTED("the offsets of group {group} could not be committed on the destination: {reason}"),
+    SYNC_NOT_STORED("the synced offsets could not be stored: {reason}"),
+    SYNC_MORE_PROBLEMS("further problems are not shown"),
     SYNC_PENDING("the sync of {sync} has not completed yet"),
     LEDGER_ENTRIES("the loss ledger has {count} {kind}", Remedy.READ_LEDGER),
     COPY_DEFECT(

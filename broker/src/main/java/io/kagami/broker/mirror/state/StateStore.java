@@ -450,9 +450,7 @@ public final class StateStore implements MirrorJournal, SyncedOffsets, AutoClose
     }
 
     private boolean allNodesKnow(Key key) {
-        return key.isOffset()
-                || key.isShareRepeats()
-                || cluster.image().brokers().supports(Feature.FORMAT_8);
+        return key.isInFormat7() || cluster.image().brokers().supports(Feature.FORMAT_8);
     }
 
     @Override

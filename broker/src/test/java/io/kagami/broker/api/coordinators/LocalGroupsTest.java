@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.GroupPosition;
-import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups;
 import io.kagami.mirror.ports.LocalGroups.Change;
@@ -207,27 +206,6 @@ class LocalGroupsTest {
                     .isInstanceOf(Refused.class);
             world.appendFailure = null;
             assertThat(get(groups.committed("t", 0))).isEqualTo(Map.of("g", GroupPosition.consumer(10, -1, "")));
-        }
-    }
-
-    @Test
-    void aGroupKeepsItsTypeWhateverItsMetadataIs() throws Exception {
-        ShareState state =
-                ShareState.of(5, List.of(new ShareState.Range(6, 9, ShareState.Delivery.ACKNOWLEDGED, 1)), -1);
-        GroupPosition consumer = GroupPosition.consumer(5, 2, state.metadata());
-        try (GroupWorld world = new GroupWorld(directory, 0)) {
-            LocalGroups groups = world.local();
-            get(groups.commit("consumer", Map.of(T0, to(-1, consumer))));
-            get(groups.commit("consumer", Map.of(T1, to(-1, GroupPosition.consumer(1, -1, "")))));
-            get(groups.commit("share", Map.of(T0, to(-1, state.toOffset()))));
-            assertThatThrownBy(() -> get(groups.commit("share", Map.of(T1, to(-1, consumer)))))
-                    .isInstanceOf(Refused.class);
-            assertThat(get(groups.rewind("t", 0, 7, 1))).containsExactly(new Rewound("share", 5));
-        }
-        try (GroupWorld world = new GroupWorld(directory, 0)) {
-            assertThat(get(world.local().committed("t", 0)))
-                    .isEqualTo(
-                            Map.of("consumer", consumer, "share", state.below(7).toOffset()));
         }
     }
 }

@@ -13,6 +13,9 @@ import io.kagami.mirror.core.group.ShareState;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import org.apache.kafka.common.message.OffsetCommitRequestData;
+import org.apache.kafka.common.message.OffsetCommitResponseData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
@@ -156,5 +159,43 @@ class ShareMembershipTest {
         assertThat(driver.committed("g").committedOffset()).isEqualTo(7);
         assertThat(driver.shard.list()).singleElement().matches(group -> group.groupType()
                 .equals("classic"));
+    }
+
+    private Errors sync(String group, GroupPosition position) {
+        OffsetCommitRequestData request = ShardDriver.commit(group, "", -1, position.offset());
+        request.topics().get(0).partitions().get(0).setCommittedMetadata(position.metadata());
+        return Errors.forCode(driver.ask(
+                        OffsetCommitResponseData.class,
+                        (shard, token, nowMs) -> shard.onMirrorCommit(token, request, position.isShare(), nowMs))
+                .topics()
+                .get(0)
+                .partitions()
+                .get(0)
+                .errorCode());
+    }
+
+    private GroupPosition position(String group) {
+        return driver.shard.position(
+                driver.shard.committedBy(group, Set.of("t")).get(0));
+    }
+
+    @Test
+    void aSyncedGroupKeepsItsTypeWhateverItsMetadataIs() {
+        ShareState state =
+                ShareState.of(5, List.of(new ShareState.Range(6, 9, ShareState.Delivery.ACKNOWLEDGED, 1)), -1);
+        GroupPosition consumer = GroupPosition.consumer(5, 7, state.metadata());
+        assertThat(sync("consumer", consumer)).isEqualTo(Errors.NONE);
+        assertThat(sync("share", state.toOffset())).isEqualTo(Errors.NONE);
+        assertThat(sync("share", consumer)).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
+        assertThat(sync("consumer", state.toOffset())).isEqualTo(Errors.GROUP_ID_NOT_FOUND);
+        assertThat(sync("consumer", GroupPosition.consumer(6, 7, state.metadata() + "A".repeat(5_000))))
+                .isEqualTo(Errors.OFFSET_METADATA_TOO_LARGE);
+
+        driver.ask(
+                OffsetMoves.class,
+                (shard, token, nowMs) -> shard.onMoveBack(token, OffsetMoves.back("t", 0, 7, 1), 10, nowMs));
+        driver.restart();
+        assertThat(position("consumer")).isEqualTo(consumer);
+        assertThat(position("share")).isEqualTo(state.below(7).toOffset());
     }
 }

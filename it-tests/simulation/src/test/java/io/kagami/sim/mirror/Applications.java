@@ -1,5 +1,6 @@
 package io.kagami.sim.mirror;
 
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.sim.client.Admin;
 import io.kagami.sim.client.Client;
 import io.kagami.sim.client.Records;
@@ -161,6 +162,10 @@ public final class Applications {
 
     /** Returns -1 if the group has no offset. */
     public long committed(String group, String topic, int partition) {
+        return position(group, topic, partition).offset();
+    }
+
+    public GroupPosition position(String group, String topic, int partition) {
         var request = new OffsetFetchRequestData()
                 .setGroupId(group)
                 .setTopics(List.of(new OffsetFetchRequestData.OffsetFetchRequestTopic()
@@ -174,7 +179,9 @@ public final class Applications {
                     .get(0)
                     .partitions()
                     .get(0);
-            return checked(row.errorCode(), row).committedOffset();
+            return checked(
+                    row.errorCode(),
+                    GroupPosition.consumer(row.committedOffset(), row.committedLeaderEpoch(), row.metadata()));
         });
     }
 

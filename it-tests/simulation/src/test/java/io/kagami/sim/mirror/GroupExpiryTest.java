@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
 import io.kagami.broker.core.mirror.StoreKey;
-import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.source.SourceGroups;
@@ -100,7 +100,7 @@ class GroupExpiryTest {
             source.committed.remove("job");
             world.run(RETENTION_MS / 2);
             Node node = world.world.node(1);
-            var time = new SyncedOffsets.Key("job", world.topic("t0").id(), 0).goneTime();
+            var time = new GroupFact.Gone("job", world.topic("t0").id(), 0).key();
             node.process().call(() -> BrokerAccess.syncedOffsets(node.broker())
                     .remove(MirrorWorld.MIRROR, List.of(time))
                     .toCompletableFuture()

@@ -21,7 +21,9 @@ import io.kagami.sim.source.SourceLog;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.message.OffsetFetchResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -352,5 +354,53 @@ class GroupOffsetsTest {
             world.run(ROUND_MS);
             assertThat(offset("moved", "t0")).isEqualTo(1);
         });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"created", "grown", "deleted", "recreated", "excluded"})
+    void aTopicThatChangesDuringARoundCostsNoOtherTopicItsSync(String change) {
+        simulate(() -> {
+            commitOnSource("billing", "t0", 9);
+            commitOnSource("billing", "t1", 9);
+            AtomicBoolean changed = new AtomicBoolean();
+            world.source.intercept = (request, response) -> {
+                if (response instanceof OffsetFetchResponseData offsets && !changed.getAndSet(true)) {
+                    changeTopic(change, offsets);
+                }
+                return response;
+            };
+            world.await("the round", changed::get);
+            for (int poll = 0; poll < 20; poll++) {
+                world.run(300);
+                assertThat(offset("billing", "t0")).isEqualTo(9);
+                assertThat(world.operator.sync("groups").errorMessage()).isNull();
+            }
+            commitOnSource("billing", "t0", 12);
+            stop("t0", Permit.DRAIN);
+            assertThat(offset("billing", "t0")).isEqualTo(12);
+            assertThat(receipt("t0").differences()).isEmpty();
+        });
+    }
+
+    private void changeTopic(String change, OffsetFetchResponseData response) {
+        switch (change) {
+            case "created" -> world.source.create("t2", 1);
+            case "grown" -> world.source.addPartition("t1", world.source.topics.get("t1"));
+            case "deleted" -> {
+                world.source.delete("t1");
+                response.groups()
+                        .get(0)
+                        .topics()
+                        .get(1)
+                        .partitions()
+                        .get(0)
+                        .setErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+            }
+            case "recreated" -> {
+                world.source.delete("t1");
+                world.source.create("t1", 1);
+            }
+            default -> world.operator.async(() -> ok(world.operator.alter("topics.exclude", "t1")));
+        }
     }
 }

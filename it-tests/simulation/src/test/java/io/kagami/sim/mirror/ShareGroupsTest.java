@@ -4,9 +4,11 @@ import static io.kagami.sim.mirror.Operator.ok;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.BrokerAccess;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
-import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.client.ShareMember;
 import io.kagami.sim.client.ShareMember.Delivery;
@@ -19,12 +21,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.apache.kafka.clients.consumer.AcknowledgeType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.config.ConfigResource;
+import org.apache.kafka.common.message.DescribeShareGroupOffsetsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.resource.ResourceType;
@@ -295,7 +299,7 @@ class ShareGroupsTest {
     /** Stores the row with which format 7 names a share group. */
     private void restartAfterFormat7() {
         Node node = world.world.node(1);
-        var type = SyncedOffsets.Key.ofShareRepeats("q", world.topic("tout").id());
+        var type = new GroupFact.AwaitsUpgrade("q", world.topic("tout").id(), true).key();
         node.process().call(() -> BrokerAccess.syncedOffsets(node.broker())
                 .put(MirrorWorld.MIRROR, Map.of(type, 0L))
                 .toCompletableFuture()
@@ -407,6 +411,46 @@ class ShareGroupsTest {
             assertThat(world.operator.handOver("tin", 30_000).topics().get(0).causes())
                     .anyMatch(cause -> cause.is(StatusCode.HANDOVER_GROUP_TYPES));
             assertThat(world.writable("tin", 0)).isTrue();
+        });
+    }
+
+    @Test
+    void aDrainDoesNotTrustALagOfZeroThatASecondReadContradicts() {
+        simulate(Map.of(), () -> {
+            acceptOnSource(0, 20);
+            // Only a round's first read follows an OffsetFetch.
+            AtomicBoolean firstRead = new AtomicBoolean();
+            world.source.intercept = (request, response) -> {
+                if (request.apiKey() == ApiKeys.OFFSET_FETCH.id) {
+                    firstRead.set(true);
+                } else if (response instanceof DescribeShareGroupOffsetsResponseData offsets
+                        && firstRead.getAndSet(false)) {
+                    offsets.groups().forEach(group -> group.topics()
+                            .forEach(topic -> topic.partitions().forEach(row -> row.setLag(0))));
+                }
+                return response;
+            };
+            ok(world.operator.drain("tin", 30_000));
+
+            assertThat(pending()).containsAll(offsets(20, 30));
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aConsumerWhoseMetadataLooksLikeAShareStateKeepsItsTypeAndMetadata(boolean consistent) {
+        simulate(Map.of("failover.consistent", Boolean.toString(consistent)), () -> {
+            String metadata = ShareState.at(0).metadata();
+            world.source.groups.commit("c", new PartitionName("tin", 0), GroupPosition.consumer(7, -1, metadata));
+            world.source.groups.commit("c", "tout", 0, 1, -1);
+            world.run(4 * ROUND_MS);
+            assertThat(world.operator.sync("groups").errorMessage()).isNull();
+            world.source.stopAll();
+            world.crash(false);
+            failOver(consistent ? new Permit[] {Permit.CONSISTENT} : new Permit[0]);
+
+            assertThat(world.committed("c", "tout", 0)).isEqualTo(1);
+            assertThat(world.applications.position("c", "tin", 0)).isEqualTo(GroupPosition.consumer(7, -1, metadata));
         });
     }
 }

@@ -138,7 +138,7 @@ public final class SourceGroups {
         commit(group, new PartitionName(topic, partition), GroupPosition.consumer(offset, epoch, "of " + group));
     }
 
-    void commit(String group, PartitionName at, GroupPosition offset) {
+    public void commit(String group, PartitionName at, GroupPosition offset) {
         append(group, at, offset);
         apply(group, at, offset);
     }

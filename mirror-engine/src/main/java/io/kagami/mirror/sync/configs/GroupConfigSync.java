@@ -9,6 +9,7 @@ import io.kagami.mirror.ports.LocalGroupConfigs;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceGroupConfigs;
+import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.mirror.sync.offsets.UnsupportedGroups;
 import io.kagami.protocol.Printable;
@@ -16,7 +17,6 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -142,25 +142,20 @@ public final class GroupConfigSync {
         if (read.isEmpty() || !mirror.cluster().supports(Feature.GROUP_PROTOCOLS)) {
             return CompletableFuture.completedFuture(null);
         }
-        Map<SyncedOffsets.Key, Long> marks = new HashMap<>();
+        Set<GroupFact> marks = new HashSet<>();
         Set<SyncedOffsets.Key> obsolete = new HashSet<>();
         synced.forEachPresent(topics(topic -> topic.role().isFetched()), key -> {
             if (withQueue.contains(key.group())) {
-                marks.put(key.deadLetters(), 0L);
-            } else if (hasDeadLetters(key) && read.contains(key.group())) {
-                obsolete.add(key.deadLetters());
+                marks.add(deadLetters(key));
+            } else if (synced.isStored(deadLetters(key)) && read.contains(key.group())) {
+                obsolete.add(deadLetters(key).key());
             }
         });
-        CompletableFuture<Void> done = new CompletableFuture<>();
-        synced.put(
-                marks,
-                done::completeExceptionally,
-                () -> synced.remove(obsolete, done::completeExceptionally, () -> done.complete(null)));
-        return done;
+        return synced.put(marks).thenCompose(stored -> synced.remove(obsolete));
     }
 
-    private boolean hasDeadLetters(SyncedOffsets.Key offset) {
-        return mirror.synced().last(mirror.name(), offset.deadLetters()).isPresent();
+    private static GroupFact deadLetters(SyncedOffsets.Key offset) {
+        return new GroupFact.DeadLetters(offset.group(), offset.topicId());
     }
 
     private CompletableFuture<Void> store(String group, Map<String, String> values) {
@@ -224,7 +219,7 @@ public final class GroupConfigSync {
     public List<Notice> deadLetterQueues(Collection<String> topics) {
         Set<String> groups = new HashSet<>();
         synced.forEachPresent(topics, key -> {
-            if (hasDeadLetters(key) && isSelected(key.group())) {
+            if (synced.isStored(deadLetters(key)) && isSelected(key.group())) {
                 groups.add(key.group());
             }
         });

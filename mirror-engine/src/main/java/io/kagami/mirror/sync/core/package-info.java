@@ -1,2 +1,2 @@
-/** Decides to which offsets an unplanned failover sets the synced groups back, without clock, I/O or threads. */
+/** Plans the group sync, encodes its rows, and decides which of its rounds the mirrored records cover. */
 package io.kagami.mirror.sync.core;

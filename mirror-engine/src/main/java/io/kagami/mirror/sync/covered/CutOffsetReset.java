@@ -8,7 +8,6 @@ import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.Change;
@@ -80,9 +79,10 @@ public final class CutOffsetReset {
                             .forEach(group -> rows.add(new Row(group, topic))));
                     rows.forEach(row -> byTopic.getOrDefault(row.topic(), List.of())
                             .forEach(log -> decide(row, log, standings.getOrDefault(row.group(), Standing.NONE))));
-                    return Stages.<Void>of(
-                            done -> commits.run((topic, reason) -> problem = reason, () -> done.complete(null)));
+                    return commits.run();
                 })
+                .thenAccept(failures ->
+                        failures.forEach(failure -> problem = failure.notice().text()))
                 .thenCompose(committed -> flow.each(deletions.keySet(), 100, this::delete))
                 .thenCompose(deleted -> {
                     if (problem != null) {
@@ -91,8 +91,7 @@ public final class CutOffsetReset {
                     return flow.on(mirror.groups().flush());
                 })
                 .thenCompose(flushed -> record.apply(unset))
-                .thenCompose(recorded -> Stages.of(
-                        done -> synced.store(toStore, done::completeExceptionally, () -> done.complete(null))));
+                .thenCompose(recorded -> synced.store(toStore));
     }
 
     private void decide(Row row, FinalLog log, Standing standing) {

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.kafka.common.Uuid;
 
@@ -127,8 +128,12 @@ public final class OffsetClamp {
                                     unset);
                         }
                     }));
-                    commits.run(
-                            reasons::put, () -> mirror.onLoop(mirror.groups().flush(), flushed -> done.run(), failed));
+                    CompletableFuture<Void> flushed = commits.run().thenCompose(refusals -> {
+                        refusals.forEach(
+                                each -> reasons.put(each.topic(), each.notice().text()));
+                        return mirror.groups().flush();
+                    });
+                    mirror.onLoop(flushed, durable -> done.run(), failed);
                 },
                 failed);
     }

@@ -12,15 +12,14 @@ import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.TargetClient;
 import io.kagami.mirror.source.TargetGroups;
+import io.kagami.mirror.sync.core.GroupFact.WriteBack;
 import io.kagami.mirror.sync.offsets.GroupSync;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.mirror.sync.offsets.WriteBackMarks;
-import io.kagami.mirror.sync.offsets.WriteBackMarks.Mark;
 import io.kagami.protocol.Printable;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -127,11 +126,14 @@ final class OffsetWriteBack {
     void yieldConflicts(Set<String> idle, Runnable done) {
         Map<SyncedOffsets.Key, SyncedOffset> pending = takeUnstored();
         idle.forEach(group -> pending.putAll(conflicts.getOrDefault(group, Map.of())));
-        Set<String> stored = new HashSet<>(idle);
-        sync.store(pending, failure -> stored.clear(), () -> {
-            conflicts.keySet().removeAll(stored);
-            done.run();
-        });
+        // After a failure, the conflicts keep their groups waiting.
+        mirror.whenDone(
+                sync.store(pending),
+                stored -> {
+                    conflicts.keySet().removeAll(idle);
+                    done.run();
+                },
+                failure -> done.run());
     }
 
     void clear() {
@@ -222,16 +224,17 @@ final class OffsetWriteBack {
         changed.keySet()
                 .removeIf(
                         at -> forwarded(at.topic()).isEmpty() || offsets.get(at).equals(moved.written.get(at)));
-        Map<SyncedOffsets.Key, Mark> next = new HashMap<>();
+        Map<PartitionName, WriteBack> next = new HashMap<>();
         moved.written.forEach((at, last) -> forwarded(at.topic())
-                .ifPresent(topic -> next.put(key(group, at), Mark.of(last.offset(), last.offset()))));
+                .ifPresent(topic -> next.put(at, WriteBack.of(key(group, at), last.offset(), last.offset()))));
         if (changed.isEmpty()) {
-            return marks.store(next);
+            return synced.put(next.values());
         }
         return unlessForeign(group, moved, changed, found -> {
-            changed.forEach((at, own) -> next.put(key(group, at), Mark.of(found.getOrDefault(at, -1L), own.offset())));
+            changed.forEach(
+                    (at, own) -> next.put(at, WriteBack.of(key(group, at), found.getOrDefault(at, -1L), own.offset())));
             // Storing can take long, so the source is read again.
-            return marks.store(next)
+            return synced.put(next.values())
                     .thenCompose(stored ->
                             unlessForeign(group, moved, changed, current -> replace(group, moved, changed, current)));
         });
@@ -299,9 +302,7 @@ final class OffsetWriteBack {
             }
         });
         storeAdvances();
-        CompletableFuture<Void> stored = new CompletableFuture<>();
-        sync.store(lowered, stored::completeExceptionally, () -> stored.complete(null));
-        return stored;
+        return sync.store(lowered);
     }
 
     private void storeAdvances() {
@@ -309,16 +310,17 @@ final class OffsetWriteBack {
             return;
         }
         storing = true;
-        sync.store(
-                takeUnstored(),
-                failure -> LOG.atWarn()
-                        .addKeyValue("mirror", mirror.name())
-                        .addKeyValue("reason", Texts.reason(failure))
-                        .log("Cannot store the written-back offsets; the next group sync stores them"),
-                () -> {
-                    storing = false;
-                    storeAdvances();
-                });
+        Runnable next = () -> {
+            storing = false;
+            storeAdvances();
+        };
+        mirror.onLoop(sync.store(takeUnstored()), stored -> next.run(), failure -> {
+            LOG.atWarn()
+                    .addKeyValue("mirror", mirror.name())
+                    .addKeyValue("reason", Texts.reason(failure))
+                    .log("Cannot store the written-back offsets; the next group sync stores them");
+            next.run();
+        });
     }
 
     private Map<SyncedOffsets.Key, SyncedOffset> takeUnstored() {

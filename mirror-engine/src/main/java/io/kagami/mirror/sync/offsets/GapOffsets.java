@@ -4,7 +4,6 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.Standing;
@@ -78,8 +77,10 @@ public record GapOffsets(MirrorContext mirror, PartitionLeaders leaders) {
                 .thenCompose(groups -> {
                     OffsetCommits commits = new OffsetCommits(mirror, leaders);
                     groups.forEach((group, standing) -> add(group, standing, logs, commits));
-                    return Stages.<Void>of(done -> commits.run(this::warn, () -> done.complete(null)));
+                    return commits.run();
                 })
+                .thenAccept(failures -> failures.forEach(
+                        failure -> warn(failure.topic(), failure.notice().text())))
                 .thenCompose(committed -> flow.on(mirror.groups().flush()))
                 .exceptionally(failure -> {
                     warn(Texts.some(List.copyOf(topics)), Texts.reason(failure));

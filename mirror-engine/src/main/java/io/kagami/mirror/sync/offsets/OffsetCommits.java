@@ -1,6 +1,8 @@
 package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.peer.LeaderCalls.Commit;
 import io.kagami.mirror.peer.LeaderCalls.CommitResult;
@@ -9,11 +11,13 @@ import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.status.FencedOffset;
 import io.kagami.protocol.LongNames;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,6 +29,8 @@ public final class OffsetCommits {
     private static final int COMMITS_IN_FLIGHT = 500;
     private static final int TEXT_BYTES_PER_COMMIT = 1 << 20;
     private static final int TEXT_BYTES_IN_FLIGHT = 8 << 20;
+
+    public record Failure(String group, String topic, Notice notice) {}
 
     /** A commit covers one topic, so that its failure affects no other. */
     private record Target(String group, String topic) {}
@@ -40,6 +46,7 @@ public final class OffsetCommits {
     private final PartitionLeaders leaders;
     private final Map<Target, List<Entry>> entries = new LinkedHashMap<>();
     private final List<SyncedOffsets.Key> refused = new ArrayList<>();
+    private final List<Failure> failures = new ArrayList<>();
 
     public OffsetCommits(MirrorContext mirror, PartitionLeaders leaders) {
         this.mirror = mirror;
@@ -52,25 +59,27 @@ public final class OffsetCommits {
                 .add(new Entry(group, change, applied));
     }
 
-    /** @param failed gets the topic and the reason of each commit that fails */
-    public void run(BiConsumer<String, String> failed, Runnable done) {
+    /** Completes on the loop, with the commits that have failed. */
+    public CompletableFuture<List<Failure>> run() {
         List<List<Entry>> commits = entries.values().stream()
                 .flatMap(
                         all -> Windows.split(all, OFFSETS_PER_COMMIT, TEXT_BYTES_PER_COMMIT, Entry::textBytes).stream())
                 .toList();
-        Windows.run(
+        List<List<List<Entry>>> batches =
                 Windows.split(commits, COMMITS_IN_FLIGHT, TEXT_BYTES_IN_FLIGHT, commit -> commit.stream()
                         .mapToInt(Entry::textBytes)
-                        .sum()),
-                1,
-                (batch, next) -> leaders.commit(
-                        batch.stream().map(OffsetCommits::request).toList(), results -> {
-                            for (int i = 0; i < batch.size(); i++) {
-                                onResult(batch.get(i), results.get(i), failed);
-                            }
-                            next.run();
-                        }),
-                done);
+                        .sum());
+        return new Flow(mirror.executor()).each(batches, 1, this::send).thenApply(sent -> failures);
+    }
+
+    private CompletableFuture<Void> send(List<List<Entry>> batch) {
+        List<Commit> requests = batch.stream().map(OffsetCommits::request).toList();
+        return Stages.<List<CommitResult>>of(results -> leaders.commit(requests, results::complete))
+                .thenAccept(results -> {
+                    for (int i = 0; i < batch.size(); i++) {
+                        onResult(batch.get(i), results.get(i));
+                    }
+                });
     }
 
     /** After {@link #run}, the new offsets of the commits for which a group coordinator had no room. */
@@ -83,7 +92,7 @@ public final class OffsetCommits {
                 commit.get(0).group(), commit.stream().map(Entry::change).toList());
     }
 
-    private void onResult(List<Entry> commit, CommitResult result, BiConsumer<String, String> failed) {
+    private void onResult(List<Entry> commit, CommitResult result) {
         if (result.error() == null) {
             mirror.meters().groupOffsets(result.applied().size());
             commit.forEach(entry ->
@@ -97,10 +106,10 @@ public final class OffsetCommits {
                             && !result.applied().contains(change.at()))
                     .map(FencedOffset::partition)
                     .forEach(id -> refused.add(new SyncedOffsets.Key(first.group(), id.topicId(), id.partition())));
-            failed.accept(
+            failures.add(new Failure(
+                    first.group(),
                     first.change().partition().topic(),
-                    "the offsets of group " + Printable.of(first.group())
-                            + " could not be committed on the destination: " + result.error());
+                    StatusCode.SYNC_NOT_COMMITTED.of(Printable.of(first.group()), result.error())));
         }
     }
 

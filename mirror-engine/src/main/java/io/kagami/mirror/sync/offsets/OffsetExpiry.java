@@ -5,12 +5,14 @@ import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.group.SyncedOffset.State;
-import io.kagami.mirror.loop.Windows;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Retention;
 import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.LocalPartitions.Position;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.sync.core.GroupFact;
+import io.kagami.protocol.Causes;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -19,6 +21,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.stream.Collectors;
@@ -49,70 +52,52 @@ final class OffsetExpiry {
 
     private final MirrorContext mirror;
     private final SyncedGroups synced;
+    private final Flow flow;
     private long checkedAtMs;
 
     OffsetExpiry(MirrorContext mirror, SyncedGroups synced) {
         this.mirror = mirror;
         this.synced = synced;
+        this.flow = new Flow(mirror.executor());
         this.checkedAtMs = mirror.executor().elapsedMs();
     }
 
-    /** Starts the retention of offsets that the source no longer has. {@code done} also runs after a failure. */
-    void onGone(Collection<SyncedOffsets.Key> offsets, Runnable done) {
-        Map<SyncedOffsets.Key, Long> times = new HashMap<>();
-        offsets.forEach(key -> times.put(key.goneTime(), mirror.executor().nowMs()));
-        synced.put(times, this::failed, done);
+    /** Starts the retention of offsets that the source no longer has. The next check makes up for a failure. */
+    CompletableFuture<Void> onGone(Collection<SyncedOffsets.Key> offsets) {
+        long nowMs = mirror.executor().nowMs();
+        return synced.put(offsets.stream()
+                        .map(key -> new GroupFact.Gone(key.group(), key.topicId(), nowMs))
+                        .toList())
+                .exceptionally(this::failed);
     }
 
-    /** {@code done} also runs after a failure, which the next check makes up for. */
-    void checkIfDue(Listing listing, Runnable done) {
+    /** A failure is only logged, because the next check makes up for it. */
+    CompletableFuture<Void> checkIfDue(Listing listing) {
         Retention retention = mirror.groups().retention();
         if (!listing.needsRoom() && mirror.executor().elapsedMs() - checkedAtMs < retention.checkIntervalMs()) {
-            done.run();
-            return;
+            return CompletableFuture.completedFuture(null);
         }
         checkedAtMs = mirror.executor().elapsedMs();
-        mirror.onLoop(
-                mirror.groups().standings(Set.copyOf(listing.topics().keySet())),
-                groups -> new Check(listing, retention, groups).run(done),
-                failure -> {
-                    failed(failure);
-                    done.run();
-                });
+        return flow.on(mirror.groups().standings(Set.copyOf(listing.topics().keySet())))
+                .thenCompose(groups -> new Check(listing, retention, groups).run())
+                .thenCompose(checked -> synced.remove(GroupFact.obsolete(synced.all(GroupFact.class)).stream()
+                        .map(GroupFact::key)
+                        .toList()))
+                .exceptionally(this::failed);
     }
 
-    private void failed(Throwable failure) {
+    private Void failed(Throwable failure) {
         LOG.atWarn()
                 .addKeyValue("mirror", mirror.name())
-                .addKeyValue("reason", Texts.reason(failure))
+                .addKeyValue("reason", Texts.reason(Causes.of(failure)))
                 .log("Failed to expire group offsets; retrying at the next check");
+        return null;
     }
 
     private long goneAtMs(SyncedOffsets.Key offset) {
-        return mirror.synced().last(mirror.name(), offset.goneTime()).orElse(Long.MAX_VALUE);
-    }
-
-    /** The times that no offset needs any more, and the other notes about groups that no longer exist. */
-    private List<SyncedOffsets.Key> obsoleteNotes() {
-        List<SyncedOffsets.Key> keys = mirror.synced().groupKeys(mirror.name());
-        Set<SyncedOffsets.Key> needed = keys.stream()
-                .filter(key -> key.isOffset() && synced.isAbsent(key))
-                .map(SyncedOffsets.Key::goneTime)
-                .collect(Collectors.toSet());
-        Set<String> groups = keys.stream()
-                .filter(SyncedOffsets.Key::isOffset)
-                .map(SyncedOffsets.Key::group)
-                .collect(Collectors.toSet());
-        return keys.stream().filter(key -> isObsolete(key, needed, groups)).toList();
-    }
-
-    private boolean isObsolete(SyncedOffsets.Key note, Set<SyncedOffsets.Key> goneTimes, Set<String> groups) {
-        if (note.isShareRepeats()) {
-            return UnsupportedGroups.storedType(mirror, note).isEmpty()
-                    && (!ShareSync.hasRepeats(mirror, note) || !groups.contains(note.group()));
-        }
-        return (note.isGoneTime() && !goneTimes.contains(note))
-                || ((note.isWriteBack() || note.isDeadLetters()) && !groups.contains(note.group()));
+        return synced.find(GroupFact.Gone.keyOf(offset), GroupFact.Gone.class)
+                .map(GroupFact.Gone::atMs)
+                .orElse(Long.MAX_VALUE);
     }
 
     private final class Check {
@@ -132,7 +117,7 @@ final class OffsetExpiry {
             this.groups = groups;
         }
 
-        void run(Runnable done) {
+        CompletableFuture<Void> run() {
             listing.topics()
                     .forEach((topic, id) -> synced.forEach(
                             id,
@@ -143,9 +128,10 @@ final class OffsetExpiry {
                     .filter(offset -> isListed(offset) && synced.get(offset.key()) == null)
                     .forEach(expired::add));
 
-            Runnable removeNotes = () -> synced.remove(obsoleteNotes(), OffsetExpiry.this::failed, done);
-            Runnable removeRows = () -> synced.remove(obsolete, OffsetExpiry.this::failed, removeNotes);
-            onGone(undated, () -> send(expired, mirror.groups()::expire, () -> evict(removeRows)));
+            return onGone(undated)
+                    .thenCompose(dated -> send(expired, mirror.groups()::expire))
+                    .thenCompose(sent -> evict())
+                    .thenCompose(evicted -> synced.remove(obsolete));
         }
 
         private boolean isListed(Offset offset) {
@@ -191,7 +177,7 @@ final class OffsetExpiry {
         }
 
         /** Deletes the offsets of the older half of the gone groups, because a group that exists needs their room. */
-        private void evict(Runnable done) {
+        private CompletableFuture<?> evict() {
             List<String> oldestFirst = evictable.stream()
                     .map(Offset::key)
                     .sorted(Comparator.comparingLong(OffsetExpiry.this::goneAtMs))
@@ -207,43 +193,30 @@ final class OffsetExpiry {
                                 "Deleting the offsets of groups that are gone from the source early, because a group coordinator is short of memory");
             }
             evictable.removeIf(offset -> !evicted.contains(offset.key().group()));
-            send(evictable, mirror.groups()::delete, done);
+            return send(evictable, mirror.groups()::delete);
         }
 
         /** An offset that the coordinator keeps loses its row too, and then counts as the destination's own. */
-        private void send(
-                List<Offset> offsets,
-                BiFunction<String, Map<PartitionName, Change>, CompletionStage<?>> call,
-                Runnable done) {
+        private CompletableFuture<?> send(
+                List<Offset> offsets, BiFunction<String, Map<PartitionName, Change>, CompletionStage<?>> call) {
             Map<String, List<Offset>> byGroup = offsets.stream()
                     .collect(Collectors.groupingBy(offset -> offset.key().group()));
-            Windows.run(
-                    List.copyOf(byGroup.keySet()),
-                    CALLS_IN_FLIGHT,
-                    (group, next) -> {
-                        // Each call to an unavailable coordinator would delay the next sync further.
-                        if (hasFailed) {
-                            mirror.executor().post(next);
-                            return;
-                        }
-                        mirror.onLoop(
-                                call.apply(
-                                        group,
-                                        byGroup.get(group).stream()
-                                                .collect(Collectors.toMap(Offset::at, this::deletion))),
-                                applied -> {
-                                    byGroup.get(group).forEach(offset -> obsolete.add(offset.key()));
-                                    next.run();
-                                },
-                                failure -> {
-                                    if (!hasFailed) {
-                                        failed(failure);
-                                    }
-                                    hasFailed = true;
-                                    next.run();
-                                });
-                    },
-                    done);
+            return flow.each(byGroup.keySet(), CALLS_IN_FLIGHT, group -> {
+                // Each call to an unavailable coordinator would delay the next sync further.
+                if (hasFailed) {
+                    return CompletableFuture.completedFuture(null);
+                }
+                List<Offset> own = byGroup.get(group);
+                return flow.on(call.apply(group, own.stream().collect(Collectors.toMap(Offset::at, this::deletion))))
+                        .thenRun(() -> own.forEach(offset -> obsolete.add(offset.key())))
+                        .exceptionally(failure -> {
+                            if (!hasFailed) {
+                                failed(failure);
+                            }
+                            hasFailed = true;
+                            return null;
+                        });
+            });
         }
 
         private Change deletion(Offset offset) {

@@ -1,29 +1,30 @@
 package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.ShareState;
 import io.kagami.mirror.loop.Flow;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.SyncedOffsets;
 import io.kagami.mirror.source.EndOffsets;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.source.SourceGroups.Offsets;
-import io.kagami.mirror.source.SourceKey;
 import io.kagami.mirror.source.SourceShares.Row;
+import io.kagami.mirror.sync.core.GroupFact;
+import io.kagami.mirror.sync.core.GroupProblems;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
@@ -34,12 +35,6 @@ import org.apache.kafka.common.protocol.Errors;
  */
 final class ShareSync {
     private static final int GROUPS_AT_ONCE = 16;
-
-    /** The stored value for no repeats. */
-    static final long NONE = -1;
-
-    /** It is added to a stored count, because {@link UnsupportedGroups} stores 0 and 1 under the same key. */
-    private static final long COUNT_BASE = 1;
 
     /** Gets each offset of a share group that a round has read. */
     interface Listener {
@@ -77,90 +72,61 @@ final class ShareSync {
         listeners.forEach(listener -> listener.onOffset(group, at, value));
     }
 
-    /** The source's state with what the group has acknowledged on the destination. Empty if the destination has it already. */
-    static Optional<ShareState> merge(ShareState present, ShareState read) {
-        return Optional.of(present.isLocalProgress() ? present.plus(read) : read)
-                .filter(next -> next.startOffset() != present.startOffset()
-                        || !next.ranges().equals(present.ranges()));
-    }
-
     /**
-     * Gives each partition of the share groups an offset or an error. {@code done} also runs after a failure.
+     * Gives each partition of the share groups an offset or an error, and returns the counts to store.
      *
      * @param draining whether a group that has processed everything may take the end offset
      */
-    void complete(
-            Map<String, Offsets> groups,
-            Map<String, Uuid> topicIds,
-            boolean draining,
-            Consumer<Throwable> failed,
-            Runnable done) {
+    CompletableFuture<List<GroupFact>> complete(
+            Map<String, Offsets> groups, RoundScope scope, boolean draining, GroupProblems problems) {
         List<String> shares = groups.keySet().stream()
                 .filter(group -> !groups.get(group).shares().isEmpty())
                 .toList();
         if (shares.isEmpty()) {
-            done.run();
-            return;
+            return CompletableFuture.completedFuture(List.of());
         }
         finished.keySet().removeIf(synced::isAbsent);
-        Map<SyncedOffsets.Key, Long> repeats = new HashMap<>();
-        Runnable store = () -> {
-            repeats.entrySet().removeIf(each -> each.getValue() == 0 && !hasRepeats(mirror, each.getKey()));
-            repeats.replaceAll((key, count) -> count == 0 ? NONE : count + COUNT_BASE);
-            synced.put(repeats, failed, done);
-        };
-        mirror.onLoop(
-                ends(shares.stream()
-                                .flatMap(group -> groups.get(group).shares().entrySet().stream())
-                                .filter(row -> !row.getValue().whole())
-                                .map(Map.Entry::getKey))
-                        .thenCompose(ends -> flow.each(shares, GROUPS_AT_ONCE, group -> prove(
-                                        group, groups.get(group), ends, topicIds, draining)
-                                .thenRun(() -> settle(group, groups.get(group), ends, topicIds, repeats)))),
-                all -> store.run(),
-                failure -> {
-                    failed.accept(failure);
-                    groups.keySet().removeAll(new HashSet<>(shares));
-                    done.run();
-                });
-    }
-
-    /** Lacks the partitions whose end offset is not known. */
-    private CompletableFuture<Map<PartitionName, Long>> ends(Stream<PartitionName> partitions) {
-        List<SourceKey> keys = partitions
-                .distinct()
-                .flatMap(at ->
-                        mirror.cluster().topic(at.topic()).map(topic -> SourceKey.of(topic, at.partition())).stream())
-                .toList();
-        return Stages.of(result -> EndOffsets.read(source, keys, read -> {
-            Map<PartitionName, Long> ends = new HashMap<>();
-            read.forEach((key, end) -> ends.compute(
-                    new PartitionName(key.topic(), key.partition()),
-                    (at, none) -> end.offset() < 0 ? null : end.offset()));
-            result.complete(ends);
-        }));
+        Stream<PartitionName> partial = shares.stream()
+                .flatMap(group -> groups.get(group).shares().entrySet().stream())
+                .filter(row -> !row.getValue().whole())
+                .map(Map.Entry::getKey);
+        return EndOffsets.known(mirror, source, partial).thenCompose(ends -> flow.each(
+                        draining ? shares : List.of(),
+                        GROUPS_AT_ONCE,
+                        group -> prove(group, groups.get(group).shares(), ends, scope, problems))
+                .thenApply(proven -> shares.stream()
+                        .flatMap(group -> settle(group, groups.get(group), ends, scope))
+                        .toList()));
     }
 
     /** A lag of 0 that is read after an end offset covers all records below it. While members acknowledge, Kafka's lag can be too low. */
     private CompletableFuture<Void> prove(
             String group,
-            Offsets offsets,
+            Map<PartitionName, Row> rows,
             Map<PartitionName, Long> ends,
-            Map<String, Uuid> topicIds,
-            boolean draining) {
-        if (!draining
-                || offsets.shares().entrySet().stream()
-                        .noneMatch(row -> mayBeFinished(row.getValue(), ends.get(row.getKey())))) {
+            RoundScope scope,
+            GroupProblems problems) {
+        List<PartitionName> candidates = rows.keySet().stream()
+                .filter(at -> mayBeFinished(rows.get(at), ends.get(at)))
+                .toList();
+        if (candidates.isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
-        return source.shares().readIfEmpty(group).thenAccept(again -> offsets.shares()
-                .forEach((at, row) -> {
-                    if (mayBeFinished(row, ends.get(at)) && row.equals(again.get(at))) {
-                        finished.put(
-                                new SyncedOffsets.Key(group, topicIds.get(at.topic()), at.partition()),
-                                new Finished(row.state().startOffset(), ends.get(at)));
-                    }
-                }));
+        return flow.on(source.shares().readIfEmpty(group)).handle((again, failure) -> {
+            for (PartitionName at : candidates) {
+                if (failure != null) {
+                    problems.add(
+                            at.topic(),
+                            StatusCode.SYNC_OFFSET_UNREADABLE.of(
+                                    Printable.of(group), at.topic(), at.partition(), Texts.reason(failure)));
+                } else if (rows.get(at).equals(again.get(at))) {
+                    finished.put(
+                            scope.key(group, at),
+                            new Finished(rows.get(at).state().startOffset(), ends.get(at)));
+                }
+            }
+            return null;
+        });
     }
 
     private static boolean mayBeFinished(Row row, Long end) {
@@ -171,31 +137,28 @@ final class ShareSync {
                 && end > row.state().startOffset();
     }
 
-    private void settle(
-            String group,
-            Offsets offsets,
-            Map<PartitionName, Long> ends,
-            Map<String, Uuid> topicIds,
-            Map<SyncedOffsets.Key, Long> repeats) {
-        Set<SyncedOffsets.Key> unknown = new HashSet<>();
+    private Stream<GroupFact> settle(String group, Offsets offsets, Map<PartitionName, Long> ends, RoundScope scope) {
+        Map<Uuid, Long> repeats = new HashMap<>();
+        Set<Uuid> unknown = new HashSet<>();
         offsets.shares().forEach((at, row) -> {
-            SyncedOffsets.Key key = new SyncedOffsets.Key(group, topicIds.get(at.topic()), at.partition());
-            SyncedOffsets.Key total = SyncedOffsets.Key.ofShareRepeats(group, key.topicId());
+            SyncedOffsets.Key key = scope.key(group, at);
             if (row.error() != Errors.NONE || (!row.whole() && !ends.containsKey(at))) {
-                unknown.add(total);
+                unknown.add(key.topicId());
             }
             if (row.error() == Errors.NONE && !row.whole()) {
                 long passed = ends.getOrDefault(at, -1L) - Math.max(0, row.lag());
                 long start = start(key, row, passed);
                 offsets.committed().put(at, ShareState.at(start).toOffset());
-                repeats.merge(total, Math.max(0, passed - start), Long::sum);
+                repeats.merge(key.topicId(), Math.max(0, passed - start), Long::sum);
             } else if (row.state() != null) {
-                repeats.putIfAbsent(total, 0L);
+                repeats.putIfAbsent(key.topicId(), 0L);
             } else if (row.error() == Errors.NONE) {
                 offsets.errors().put(at, Errors.COORDINATOR_NOT_AVAILABLE); // It was reset between the two requests.
             }
         });
-        repeats.keySet().removeAll(unknown);
+        return repeats.keySet().stream()
+                .filter(id -> !unknown.contains(id) && repeats.get(id) != synced.shareRepeats(group, id))
+                .map(id -> new GroupFact.ShareRepeats(group, id, repeats.get(id)));
     }
 
     /**
@@ -214,21 +177,13 @@ final class ShareSync {
         return row.state().startOffset();
     }
 
-    static boolean hasRepeats(MirrorContext mirror, SyncedOffsets.Key key) {
-        return repeats(mirror, key) > 0;
-    }
-
-    private static long repeats(MirrorContext mirror, SyncedOffsets.Key key) {
-        return Math.max(0, mirror.synced().last(mirror.name(), key).orElse(NONE) - COUNT_BASE);
-    }
-
     /** The counts are stored, so this does not need the source. */
     List<Notice> notices(Collection<String> topics) {
         Map<String, Long> byGroup = new TreeMap<>();
         for (String name : topics) {
             mirror.cluster().topic(name).ifPresent(topic -> synced.groupsOf(List.of(name))
                     .forEach(group -> {
-                        long count = repeats(mirror, SyncedOffsets.Key.ofShareRepeats(group, topic.topicId()));
+                        long count = synced.shareRepeats(group, topic.topicId());
                         if (count > 0 && mirror.config().syncs().groups().matches(group)) {
                             byGroup.merge(group, count, Long::sum);
                         }

@@ -2,16 +2,20 @@ package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.core.group.SyncedOffset;
+import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Windows;
 import io.kagami.mirror.ports.SyncedOffsets;
+import io.kagami.mirror.sync.core.GroupFact;
 import io.kagami.protocol.LongNames;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -19,7 +23,7 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.Uuid;
 
-/** The stored source offsets of a mirror's groups, indexed by topic, and their ages. Used on the mirror's loop only. */
+/** A mirror's stored {@link GroupFact}s, with the offsets indexed by topic, and their ages. Used on the mirror's loop only. */
 public final class SyncedGroups {
     private static final int OFFSETS_PER_WRITE = 2000;
 
@@ -36,9 +40,14 @@ public final class SyncedGroups {
         this.mirror = mirror;
     }
 
-    void load(List<SyncedOffsets.Key> stored) {
-        stored.stream().filter(SyncedOffsets.Key::isOffset).forEach(key -> index(key)
-                .putIfAbsent(key, NEVER));
+    void load(List<GroupFact> stored) {
+        stored.forEach(this::register);
+    }
+
+    private void register(GroupFact fact) {
+        if (fact instanceof GroupFact.Offset) {
+            index(fact.key()).putIfAbsent(fact.key(), NEVER);
+        }
     }
 
     private Map<SyncedOffsets.Key, Long> index(SyncedOffsets.Key key) {
@@ -75,58 +84,74 @@ public final class SyncedGroups {
         }
     }
 
-    /** Writes the values that differ from the stored ones. {@code done} also runs after a failure. */
-    public void store(Map<SyncedOffsets.Key, SyncedOffset> values, Consumer<Throwable> failed, Runnable done) {
-        values.keySet().forEach(key -> index(key).putIfAbsent(key, NEVER));
-        Map<SyncedOffsets.Key, Long> encoded = new HashMap<>();
-        values.forEach((key, value) -> encoded.put(key, value.encode()));
-        put(encoded, failed, done);
+    /** Empty unless a fact of this type is stored under the key. */
+    <T extends GroupFact> Optional<T> find(SyncedOffsets.Key key, Class<T> type) {
+        OptionalLong stored = mirror.synced().last(mirror.name(), key);
+        return stored.isEmpty()
+                ? Optional.empty()
+                : GroupFact.decode(key, stored.getAsLong())
+                        .filter(type::isInstance)
+                        .map(type::cast);
     }
 
-    /** As {@link #store}, for rows of any kind. */
-    public void put(Map<SyncedOffsets.Key, Long> values, Consumer<Throwable> failed, Runnable done) {
-        List<SyncedOffsets.Key> changed = values.keySet().stream()
-                .filter(key -> !mirror.synced().last(mirror.name(), key).equals(OptionalLong.of(values.get(key))))
+    /** Scans the whole store. */
+    <T extends GroupFact> List<T> all(Class<T> type) {
+        return mirror.synced().groupKeys(mirror.name()).stream()
+                .flatMap(key -> find(key, type).stream())
                 .toList();
-        write(
-                changed,
-                keys -> mirror.synced()
-                        .put(mirror.name(), keys.stream().collect(Collectors.toMap(key -> key, values::get))),
-                failed,
-                done);
     }
 
-    /** Deletes rows of any kind. {@code done} also runs after a failure. */
-    public void remove(Collection<SyncedOffsets.Key> rows, Consumer<Throwable> failed, Runnable done) {
-        write(
-                rows.stream().filter(this::isStored).toList(),
-                keys -> mirror.synced().remove(mirror.name(), keys),
-                failed,
-                () -> {
-                    rows.stream()
-                            .filter(key -> has(key.topicId()) && !isStored(key))
-                            .forEach(key -> index(key).remove(key));
-                    done.run();
-                });
+    public boolean isStored(GroupFact fact) {
+        return mirror.synced().last(mirror.name(), fact.key()).equals(OptionalLong.of(fact.encode()));
     }
 
-    boolean isStored(SyncedOffsets.Key key) {
+    long shareRepeats(String group, Uuid topicId) {
+        return find(GroupFact.ShareRepeats.none(group, topicId).key(), GroupFact.ShareRepeats.class)
+                .map(GroupFact.ShareRepeats::records)
+                .orElse(0L);
+    }
+
+    /** As {@link #put}, for offsets. */
+    public CompletableFuture<Void> store(Map<SyncedOffsets.Key, SyncedOffset> offsets) {
+        return put(offsets.entrySet().stream()
+                .map(offset -> new GroupFact.Offset(offset.getKey(), offset.getValue()))
+                .toList());
+    }
+
+    /** Writes the facts that differ from the stored ones. After a failure, some of them may be stored. */
+    public CompletableFuture<Void> put(Collection<? extends GroupFact> facts) {
+        Map<SyncedOffsets.Key, Long> changed = new HashMap<>();
+        for (GroupFact fact : facts) {
+            register(fact);
+            if (!isStored(fact)) {
+                changed.put(fact.key(), fact.encode());
+            }
+        }
+        return write(List.copyOf(changed.keySet()), keys -> mirror.synced()
+                .put(mirror.name(), keys.stream().collect(Collectors.toMap(key -> key, changed::get))));
+    }
+
+    public CompletableFuture<Void> remove(Collection<SyncedOffsets.Key> rows) {
+        return write(rows.stream().filter(this::exists).toList(), keys -> mirror.synced()
+                        .remove(mirror.name(), keys))
+                .whenComplete((removed, failure) -> rows.stream()
+                        .filter(key -> has(key.topicId()) && !exists(key))
+                        .forEach(key -> index(key).remove(key)));
+    }
+
+    private boolean exists(SyncedOffsets.Key key) {
         return mirror.synced().last(mirror.name(), key).isPresent();
     }
 
-    private void write(
-            List<SyncedOffsets.Key> rows,
-            Function<List<SyncedOffsets.Key>, CompletionStage<Void>> call,
-            Consumer<Throwable> failed,
-            Runnable done) {
-        Windows.run(
-                Windows.split(rows, OFFSETS_PER_WRITE, GROUP_BYTES_PER_WRITE, key -> LongNames.bytes(key.group())),
-                1,
-                (keys, next) -> mirror.onLoop(call.apply(keys), written -> next.run(), failure -> {
-                    failed.accept(failure);
-                    next.run();
-                }),
-                done);
+    private CompletableFuture<Void> write(
+            List<SyncedOffsets.Key> rows, Function<List<SyncedOffsets.Key>, CompletionStage<Void>> call) {
+        return new Flow(mirror.executor())
+                .each(
+                        Windows.split(
+                                rows, OFFSETS_PER_WRITE, GROUP_BYTES_PER_WRITE, key -> LongNames.bytes(key.group())),
+                        1,
+                        call)
+                .thenApply(written -> null);
     }
 
     /** The destination has the offset that was requested from the source at that time. */

@@ -2,11 +2,11 @@ package io.kagami.mirror.sync.offsets;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
-import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalGroups.Arrival;
 import io.kagami.mirror.ports.SyncedOffsets;
-import java.util.HashMap;
+import io.kagami.mirror.sync.core.GroupFact;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -24,32 +24,13 @@ import org.slf4j.LoggerFactory;
 public record WriteBackMarks(MirrorContext mirror, SyncedGroups synced) {
     private static final Logger LOG = LoggerFactory.getLogger(WriteBackMarks.class);
 
-    /** The low 32 bits of the source's offset before and after a commit. They share one row, so that they change atomically. */
-    public record Mark(long bits) {
-        public static Mark of(long before, long after) {
-            return new Mark((before << Integer.SIZE) | Integer.toUnsignedLong((int) after));
-        }
-
-        public boolean matches(long offset) {
-            return (int) offset == (int) bits || (int) offset == (int) (bits >> Integer.SIZE);
-        }
-    }
-
-    public Optional<Mark> get(SyncedOffsets.Key offset) {
-        return mirror.synced().last(mirror.name(), offset.writeBack()).stream()
-                .mapToObj(Mark::new)
-                .findAny();
-    }
-
-    public CompletableFuture<Void> store(Map<SyncedOffsets.Key, Mark> marks) {
-        Map<SyncedOffsets.Key, Long> rows = new HashMap<>();
-        marks.forEach((offset, mark) -> rows.put(offset.writeBack(), mark.bits()));
-        return Stages.of(stored -> synced.put(rows, stored::completeExceptionally, () -> stored.complete(null)));
+    public Optional<GroupFact.WriteBack> get(SyncedOffsets.Key offset) {
+        return synced.find(GroupFact.WriteBack.keyOf(offset), GroupFact.WriteBack.class);
     }
 
     /** The groups start at the offsets that were just synced. That also outdates the marks of their earlier subscriptions. */
     public CompletableFuture<Void> reset(List<String> groups, Map<String, Arrival> arrivals, Set<String> forwarded) {
-        Map<SyncedOffsets.Key, Mark> marks = new HashMap<>();
+        List<GroupFact> marks = new ArrayList<>();
         for (LocalTopic topic : topics(forwarded)) {
             for (String group : groups) {
                 for (int partition = 0; partition < topic.partitions(); partition++) {
@@ -57,26 +38,27 @@ public record WriteBackMarks(MirrorContext mirror, SyncedGroups synced) {
                     if (arrivals.get(group).topics().contains(topic.name()) || get(key).isPresent()) {
                         long offset =
                                 synced.isAbsent(key) ? -1 : synced.get(key).sourceOffset();
-                        marks.put(key, Mark.of(offset, offset));
+                        marks.add(GroupFact.WriteBack.of(key, offset, offset));
                     }
                 }
             }
         }
-        return store(marks);
+        return synced.put(marks);
     }
 
     /** Deletes the marks of all other topics. */
     public void retain(Set<String> forwarded) {
         Set<Uuid> ids = topics(forwarded).stream().map(LocalTopic::topicId).collect(Collectors.toSet());
-        synced.remove(
-                mirror.synced().groupKeys(mirror.name()).stream()
-                        .filter(key -> key.isWriteBack() && !ids.contains(key.topicId()))
-                        .toList(),
+        mirror.onLoop(
+                synced.remove(synced.all(GroupFact.WriteBack.class).stream()
+                        .map(GroupFact::key)
+                        .filter(key -> !ids.contains(key.topicId()))
+                        .toList()),
+                removed -> {},
                 failure -> LOG.atInfo()
                         .addKeyValue("mirror", mirror.name())
                         .addKeyValue("reason", Texts.reason(failure))
-                        .log("Cannot delete the marks of written-back offsets; the next coordinator retries"),
-                () -> {});
+                        .log("Cannot delete the marks of written-back offsets; the next coordinator retries"));
     }
 
     private List<LocalTopic> topics(Set<String> names) {

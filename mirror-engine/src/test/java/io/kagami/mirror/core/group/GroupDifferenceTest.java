@@ -3,6 +3,8 @@ package io.kagami.mirror.core.group;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.group.SyncedOffset.State;
+import io.kagami.protocol.status.StatusCode;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -26,5 +28,32 @@ class GroupDifferenceTest {
     void classifies(State state, long destination, boolean subscribed, GroupDifference expected) {
         SyncedOffset last = state == null ? null : new SyncedOffset(10, state);
         assertThat(GroupDifference.of(last, destination, subscribed)).isEqualTo(expected);
+    }
+
+    /** The source's offset is 10. */
+    @ParameterizedTest
+    @CsvSource({
+        "SYNCED, 11, false,",
+        ", 0, false,",
+        "SYNCED, 9, true,",
+        "SYNCED, 9, false, BEHIND",
+        "CLAMPED, 9, true, CLAMPED",
+        "GONE, 0, false, GONE"
+    })
+    void progressOnAForwardedTopicIsNoDifference(
+            State state, long destination, boolean subscribed, GroupDifference expected) {
+        SyncedOffset last = state == null ? null : new SyncedOffset(10, state);
+        assertThat(GroupDifference.ofForwarded(last, destination, subscribed)).isEqualTo(expected);
+    }
+
+    @Test
+    void onlyAGroupThatDoesNotFollowTheSourceIsUnexpected() {
+        assertThat(GroupDifference.values())
+                .filteredOn(difference -> !difference.isExpected())
+                .extracting(difference -> difference.notice("g"))
+                .containsExactly(
+                        StatusCode.GROUPS_SKIPPED.of("g"),
+                        StatusCode.GROUPS_AHEAD.of("g"),
+                        StatusCode.GROUPS_BEHIND.of("g"));
     }
 }

@@ -163,4 +163,36 @@ class GroupRulesTest {
                         .offset())
                 .isEqualTo(20);
     }
+
+    /** The stored source offset is 150. */
+    @ParameterizedTest
+    @CsvSource({
+        // stored state, source, destination, subscribed, resulting offset, stored offset afterwards
+        "SYNCED,  140, 180, true,  180, 150",
+        "SYNCED,  140, 140, true,  140, 140",
+        "SYNCED,  160, 180, true,  180, 160",
+        "SYNCED,  150, 180, false, 180, 150",
+        "PENDING, 150, 180, false, 150, 150",
+        "PENDING, 160, 180, true,  180, 160",
+    })
+    void aForwardedTopicRemembersADecreaseWhileTheGroupConsumes(
+            State stored, long source, long destination, boolean subscribed, long offset, long after) {
+        Verdict verdict =
+                GroupRules.judgeForwarded(source, new SyncedOffset(150, stored), destination, subscribed, LOG);
+        assertThat(verdict.offset()).isEqualTo(offset);
+        assertThat(verdict.after()).isEqualTo(synced(after));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "150, 150, false, false",
+        "150, 151, false, true",
+        "150, 120, true, true",
+        "50, 100, false, false",
+        "50, 101, false, true"
+    })
+    void aGroupHasMovedIfNoSyncExplainsItsOffset(long source, long destination, boolean subscribed, boolean moved) {
+        assertThat(GroupRules.hasMoved(synced(source), destination, subscribed, 100))
+                .isEqualTo(moved);
+    }
 }
