@@ -86,7 +86,7 @@ public final class CoordinatorGroups {
                 offsets.put(new PartitionName(row.topic(), row.partition()), shard.position(row));
             }
         });
-        return new Standing(shard.subscribed(group, topics), offsets);
+        return new Standing(shard.subscribed(group, topics), offsets, Set.of(), shard.positionType(group));
     }
 
     public CompletionStage<Map<String, Standing>> standings(int shardId, Set<String> topics) {
@@ -113,7 +113,8 @@ public final class CoordinatorGroups {
                                 : new Standing(
                                         standing.subscribed(),
                                         standing.offsets(),
-                                        beforeStop(shard, group, pushed, image)));
+                                        beforeStop(shard, group, pushed, image),
+                                        standing.type()));
             }
         }
         return new Standings(groups);

@@ -187,21 +187,23 @@ final class CutLogs {
                     new Refused(Errors.NOT_LEADER_OR_FOLLOWER.code(), "its log is offline, or its leader is changing"));
         }
         long endOffset = mirroredEnd < 0 ? view.endOffset() : mirroredEnd;
-        StatusCode problem = null;
+        // Nothing holds back the cleaning of a log that was created after the cut. That matters only if it has a commit
+        // to drop.
+        boolean empty = cut.endOffset() == 0;
+        boolean compacted = Math.max(view.replacedTo(), view.removals().endOffset()) > cut.stableOffset();
+        CutPlan cleaned = CutPlan.refused(StatusCode.CUT_LOG_CLEANED.of(id));
         if (!cut.survives(truncations(id)) || endOffset < cut.endOffset()) {
-            problem = StatusCode.CUT_LOG_TRUNCATED;
-        } else if (view.startOffset() > cut.endOffset()
-                || Math.max(view.replacedTo(), view.removals().endOffset()) > cut.stableOffset()) {
-            problem = StatusCode.CUT_LOG_CLEANED;
-        }
-        if (problem != null) {
-            return CompletableFuture.completedFuture(CutPlan.refused(problem.of(id)));
+            return CompletableFuture.completedFuture(CutPlan.refused(StatusCode.CUT_LOG_TRUNCATED.of(id)));
+        } else if (!empty && (compacted || view.startOffset() > cut.endOffset())) {
+            return CompletableFuture.completedFuture(cleaned);
         }
         return CompletableFuture.supplyAsync(
                 () -> {
                     TailScan tail = new TailScan(cut);
-                    new LogHeaders().read(view, cut.endOffset(), endOffset, Long.MAX_VALUE, tail);
-                    return tail.plan(view.startOffset(), endOffset);
+                    new LogHeaders()
+                            .read(view, Math.max(cut.endOffset(), view.startOffset()), endOffset, Long.MAX_VALUE, tail);
+                    CutPlan plan = tail.plan(view.startOffset(), endOffset);
+                    return compacted && plan.commits() > 0 ? cleaned : plan;
                 },
                 mirror.pushes().readers());
     }

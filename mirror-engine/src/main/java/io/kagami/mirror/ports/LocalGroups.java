@@ -15,17 +15,31 @@ public interface LocalGroups {
      * @param subscribed the requested topics that a live member subscribes to; none while the group waits for its admission
      * @param offsets what is committed for the requested partitions
      * @param beforeStop the pushed partitions whose offset was committed before they became writable; only {@link #standings} fills it
+     * @param type null if the group does not exist. A node of format 8 sends none, so that only an offset shows it.
      */
-    record Standing(Set<String> subscribed, Map<PartitionName, GroupPosition> offsets, Set<PartitionName> beforeStop) {
+    record Standing(
+            Set<String> subscribed,
+            Map<PartitionName, GroupPosition> offsets,
+            Set<PartitionName> beforeStop,
+            GroupPosition.Type type) {
         public static final Standing NONE = new Standing(Set.of(), Map.of());
 
-        public Standing(Set<String> subscribed, Map<PartitionName, GroupPosition> offsets) {
-            this(subscribed, offsets, Set.of());
+        public Standing {
+            type = offsets.isEmpty() ? type : offsets.values().iterator().next().type();
         }
 
-        /** False without offsets. All offsets of a group have the same type. */
+        public Standing(Set<String> subscribed, Map<PartitionName, GroupPosition> offsets) {
+            this(subscribed, offsets, Set.of(), null);
+        }
+
+        /** False without offsets. */
         public boolean isShare() {
-            return !offsets.isEmpty() && offsets.values().iterator().next().isShare();
+            return !offsets.isEmpty() && type == GroupPosition.Type.SHARE;
+        }
+
+        /** Whether the group cannot take the position, because it is of another type. */
+        public boolean conflictsWith(GroupPosition position) {
+            return type != null && type != position.type();
         }
 
         /** Returns -1 if nothing is committed. */

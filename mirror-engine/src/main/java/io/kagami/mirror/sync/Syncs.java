@@ -54,9 +54,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
@@ -234,13 +232,10 @@ public final class Syncs {
         return new GapOffsets(mirror, leaders).pass(logs);
     }
 
-    /** See {@link CutOffsetReset}. */
-    public CompletableFuture<Void> resetToCut(
-            List<FinalLog> logs,
-            List<GroupOffsets> offsets,
-            Predicate<MirrorPartition> isNew,
-            Function<Set<String>, CompletionStage<Void>> record) {
-        return new CutOffsetReset(mirror, leaders, synced, offsets, isNew).run(logs, record);
+    public CutOffsetReset resetToCut(List<GroupOffsets> offsets, Predicate<MirrorPartition> isNew) {
+        return new CutOffsetReset(mirror, leaders, synced, offsets, isNew, topic -> !groupSync
+                .refused(List.of(topic))
+                .isEmpty());
     }
 
     /** The groups that had an offset for any of the topics when the source was last read. */

@@ -43,6 +43,7 @@ public enum Consequence {
                     RECORDS_LEFT_OUT,
                     PARTITIONS_LEFT_OUT,
                     HANDOVER_NOT_RESTORED,
+                    CUT_TOPICS_TORN,
                     CHANGELOGS_INCOMPLETE,
                     CHANGELOGS_UNKNOWN -> LOSES;
             case PARTITIONS_NOT_COVERED,
@@ -57,6 +58,9 @@ public enum Consequence {
                     OFFSETS_NOT_CLAMPED,
                     CUT_MISSED,
                     CUT_GROUPS_UNSET,
+                    CUT_GROUPS_BLOCKED,
+                    CUT_OMITS_TOPICS,
+                    CUT_TOPICS_BEHIND,
                     OFFSET_GAP_MISSED,
                     OFFSET_GAP_EXCEEDED,
                     OFFSET_GAP_END_UNKNOWN,

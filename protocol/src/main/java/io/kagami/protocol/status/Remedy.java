@@ -85,6 +85,14 @@ public enum Remedy {
     ALLOW_OR_EXCLUDE_GROUPS("Allow it for the mirror's principal, or add them to groups.exclude"),
     REDUCE_CUT("Remove the lag, or add groups to groups.exclude"),
     UPGRADE_TRANSACTIONS("Restart these producers, or use transaction version 2"),
+    UNBLOCK_GROUPS(
+            "Add --force to fail over without their offsets",
+            new Destructive(
+                    "To keep the guarantee, delete the groups that take their IDs or their room on this cluster",
+                    "loses the offsets of those")),
+    INCLUDE_CUT_TOPICS("Fail over all topics together, or give up the cut with --covered-offsets --force"),
+    SPEND_CUT("Fail over all topics together, or add --force to give up the cut"),
+    /** Only earlier releases send it. */
     EXCLUDE_FROM_CUT("Leave them out with --exclude, and fail them over separately"),
     STOP_MEMBERS("Stop these applications first"),
     REPLACE_MIRROR("Create a mirror with the address of the source in place of this one"),

@@ -46,8 +46,18 @@ public enum StatusCode {
             "the cut cannot count the commits of these transactional IDs before they pause: {transactionalIds}",
             Remedy.UPGRADE_TRANSACTIONS),
     CUT_WAITS_FOR_COMMITS("the cut waits for the markers or the input of these transactional IDs: {transactionalIds}"),
-    CUT_OMITS_TOPICS("the cut does not include these topics: {names}", Remedy.EXCLUDE_FROM_CUT),
-    CUT_NEEDS_TOPICS("a consistent failover must include all topics of the cut, but lacks {names}"),
+    CUT_OMITS_TOPICS(
+            "these topics are outside the cut, so they fail over as they are, with their latest group offsets: {names}"),
+    CUT_TOPICS_TORN(
+            "transactions that used these topics can be torn, because the cut is reached without them: {names}"),
+    CUT_TOPICS_BEHIND("groups without transactions may skip work whose output is missing from these topics: {names}"),
+    CUT_WOULD_BE_SPENT(
+            "transactions use {names}, so this failover can tear them, and it costs these topics their consistent cut: {others}",
+            Remedy.SPEND_CUT),
+    CUT_IN_USE("an earlier consistent failover of these topics has not ended: {names}", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_NEEDS_TOPICS(
+            "a consistent failover must include all topics that transactions use, but lacks {names}",
+            Remedy.INCLUDE_CUT_TOPICS),
     CUT_TOPICS_STOPPED("these topics of the cut were stopped without it: {names}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_TOPICS_REFILLING("these topics are being restored or copied again: {names}", Remedy.FAIL_OVER_WITHOUT_CUT),
     CUT_GROUPS_ACTIVE("these transactional groups have members on this cluster: {groups}", Remedy.STOP_MEMBERS),
@@ -77,7 +87,11 @@ public enum StatusCode {
             "for transaction version 1, the cut assumes that the source wrote no late duplicate marker and had no stale leader"),
     CUT_REACHED("the failover has reached the consistent cut, which was {age} old"),
     CUT_MISSED("the failover did not reach the consistent cut, so transactions can be torn or repeated<: {reason}>"),
-    CUT_GROUPS_UNSET("these groups had no offset at the cut, so their auto.offset.reset applies: {groups}"),
+    CUT_GROUPS_UNSET("these groups get no offset from the cut, so their auto.offset.reset applies: {groups}"),
+    CUT_GROUPS_BLOCKED(
+            "this cluster cannot take the offsets of these transactional groups: {groups}", Remedy.UNBLOCK_GROUPS),
+    CUT_OFFSETS_FAILED("the group offsets of the cut cannot be set: {reason}", Remedy.FAIL_OVER_WITHOUT_CUT),
+    CUT_WAIT_ENDED("the other partitions were released because these were unavailable for a minute: {partitions}"),
 
     // The stored failover
     FAILOVER_STORED("the failover follows the mirror's configs: {configs}"),

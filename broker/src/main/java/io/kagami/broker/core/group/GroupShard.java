@@ -577,6 +577,14 @@ public final class GroupShard implements Shard<Outcome> {
         return offsets.committedBy(groupId, topics);
     }
 
+    /** Null if the group ID is free. */
+    public GroupPosition.Type positionType(String groupId) {
+        if (shares.get(groupId) != null) {
+            return GroupPosition.Type.SHARE;
+        }
+        return isOfConsumers(groupId) ? GroupPosition.Type.CONSUMER : null;
+    }
+
     /** An offset from {@link #committedBy}, with the type of its group. */
     public GroupPosition position(Offset row) {
         return offsets.position(row.groupId(), row.value());

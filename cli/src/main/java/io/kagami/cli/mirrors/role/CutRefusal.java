@@ -22,7 +22,7 @@ record CutRefusal(MirrorResponse response, Notice cause) {
         }
         return change.refused().stream()
                 .flatMap(topic -> topic.causes().stream())
-                .filter(cause -> cause.code().startsWith("CUT_"))
+                .filter(cause -> cause.code().startsWith("CUT_") && !cause.is(StatusCode.CUT_WOULD_BE_SPENT))
                 .findFirst()
                 .map(cause -> new CutRefusal(response, cause));
     }

@@ -364,19 +364,15 @@ class ConsistentFailoverTest {
     }
 
     @Test
-    void itIsRefusedUntilTheCutCoversANewTopic() {
+    void itIncludesANewTopicThatLags() {
         simulate(() -> {
             startWithCut();
             var log = world.source.create("third", 1).partitions.get(0);
             log.delayMs = Integer.MAX_VALUE;
             world.source.produce(log);
-            awaitCut("an omitted topic", cut -> cut.notes().stream()
-                    .anyMatch(note -> note.is(StatusCode.CUT_OMITS_TOPICS)));
-            world.run(2_000);
-            assertRefused(ALL, StatusCode.CUT_OMITS_TOPICS);
-            log.delayMs = 0;
-            awaitFreshCut();
+            world.run(10_000);
             failOver();
+            assertThat(world.writable("third", 0)).isTrue();
         });
     }
 

@@ -1,21 +1,17 @@
 package io.kagami.mirror.coordinator.cut;
 
 import io.kagami.mirror.MirrorContext;
-import io.kagami.mirror.coordinator.operation.TopicResults;
-import io.kagami.mirror.core.cut.CutPlan;
-import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
-import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Stages;
 import io.kagami.mirror.peer.PartitionLeaders;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.source.SourceCluster;
 import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.sync.Syncs;
+import io.kagami.mirror.sync.covered.CoveredOffsets;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -24,10 +20,8 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -43,15 +37,23 @@ public final class ConsistentCuts {
     /** An older cut is reported with the reason. */
     private static final long CURRENT_MS = 10_000;
 
+    /** How long a review waits for the receipts of an earlier consistent failover. */
+    private static final long TURN_MS = 10_000;
+
+    private static final long POLL_MS = 200;
+
     private final MirrorContext mirror;
     private final SourceCluster source;
-    private final PartitionLeaders leaders;
     private final Syncs syncs;
     private final Flow flow;
-    private final Predicate<LocalTopic> hasReceipt;
     private final StoredCut stored;
     private final CutKeeper keeper;
     private final CutRelease release;
+    private final CutSelection selection;
+    private final CutReviewer reviewer;
+    /** As of the last {@link #prepareReceipts}. */
+    private CutSelection.Caveats caveats = new CutSelection.Caveats(List.of(), List.of());
+
     private int pins;
 
     /** @param discover looks for new topics and partitions on the source */
@@ -64,13 +66,18 @@ public final class ConsistentCuts {
             Runnable discover) {
         this.mirror = mirror;
         this.source = source;
-        this.leaders = leaders;
         this.syncs = syncs;
         this.flow = new Flow(mirror.executor());
-        this.hasReceipt = hasReceipt;
         this.stored = new StoredCut(mirror);
-        this.keeper = new CutKeeper(mirror, source, leaders, syncs, stored, this::isInUse, discover);
-        this.release = new CutRelease(mirror, stored, syncs::resetToCut, this::clamp);
+        this.selection = new CutSelection(mirror, stored, hasReceipt);
+        this.keeper = new CutKeeper(mirror, source, leaders, syncs, selection, this::isInUse, discover);
+        this.reviewer = new CutReviewer(mirror, leaders, syncs, stored, keeper, selection);
+        this.release = new CutRelease(
+                selection,
+                (logs, last, record) ->
+                        syncs.resetToCut(stored.groups(), selection::isNew).run(logs, last, record),
+                this::clamp,
+                leaders::statuses);
     }
 
     /** Must be called at the start, and after each change of the mirror's configuration. */
@@ -78,21 +85,16 @@ public final class ConsistentCuts {
         keeper.wake();
     }
 
-    static boolean isStoppingAtCut(LocalTopic topic) {
-        return topic.role().isStopping() && topic.role().lastStop().isConsistent();
-    }
-
     private boolean isStoppingAtCut(MirrorPartition id) {
         return mirror.cluster()
-                .topic(id.topic())
-                .filter(topic -> topic.topicId().equals(id.topicId()) && isStoppingAtCut(topic))
-                .isPresent();
+                        .topic(id.topic())
+                        .filter(CutSelection::isStoppingAtCut)
+                        .isPresent()
+                && stored.partition(id).isPresent();
     }
 
     private boolean isInUse() {
-        return pins > 0
-                || mirror.cluster().topicsOf(mirror.name()).stream()
-                        .anyMatch(topic -> topic.role().lastStop().isConsistent() && !hasReceipt.test(topic));
+        return pins > 0 || selection.awaitsReceipts();
     }
 
     /** Null if the mirror keeps no cut, or has no mirrored topic. */
@@ -101,147 +103,71 @@ public final class ConsistentCuts {
         if (topics.isEmpty()) {
             return null;
         }
-        Optional<Notice> refusal =
-                refusal(topics.stream().filter(this::isCovered).toList()).or(() -> refusal(topics));
-        if (refusal.isPresent() && !refusal.get().is(StatusCode.CUT_OMITS_TOPICS)) {
+        Optional<Notice> refusal = reviewer.refusal(topics);
+        if (refusal.isPresent()) {
             return new CutStatus(-1, false, List.of(refusal.get()));
         }
+        Optional<Notice> omitted = CutSelection.naming(StatusCode.CUT_OMITS_TOPICS, topics, this::isOmitted);
         Optional<Notice> obstacle =
                 stored.ageMs() > CURRENT_MS && source.isReachable() ? keeper.obstacle() : Optional.empty();
         return new CutStatus(
                 stored.ageMs(),
                 stored.header().orElseThrow().counted(),
-                Stream.concat(refusal.stream(), obstacle.stream()).toList());
+                Stream.concat(omitted.stream(), obstacle.stream()).toList());
     }
 
-    private boolean isCovered(LocalTopic topic) {
-        CutRows.TopicCut cut = stored.topics().get(topic.name());
-        return cut != null && cut.topicId().equals(topic.topicId());
+    private boolean isOmitted(LocalTopic topic) {
+        return stored.header().isPresent() && !selection.isInside(topic);
     }
 
-    /** Why the topics cannot fail over to the stored cut, as far as the metadata shows. */
-    private Optional<Notice> refusal(List<LocalTopic> topics) {
-        if (!mirror.config().keepsCut()) {
-            return Optional.of(StatusCode.CUT_DISABLED.of());
-        }
-        Optional<Notice> forwarded = CutKeeper.forwarded(CutScope.mirrored(mirror));
-        boolean usable = stored.header()
-                .filter(header -> !header.applied()
-                        && header.problem().isEmpty()
-                        && header.groupFilter()
-                                .equals(CutKeeper.groupFilter(mirror.config().filters())))
-                .isPresent();
-        if (forwarded.isPresent()) {
-            return forwarded;
-        } else if (!usable || keeper.isInvalid() || topics.stream().anyMatch(this::hasChanged)) {
-            Optional<Notice> cause = keeper.obstacle();
-            return Optional.of(StatusCode.CUT_UNPROVEN
-                    .of()
-                    .with("reason", cause.map(Notice::text).orElse(null))
-                    .causedBy(cause.stream().toList()));
-        }
-        Set<String> selected = topics.stream().map(LocalTopic::name).collect(Collectors.toSet());
-        List<LocalTopic> unselected = mirror.cluster().topicsOf(mirror.name()).stream()
-                .filter(topic -> isCovered(topic) && !selected.contains(topic.name()))
-                .toList();
-        return naming(
-                        StatusCode.CUT_TOPICS_STOPPED,
-                        unselected,
-                        topic -> !topic.role().isMirrored() && !isStoppingAtCut(topic))
-                .or(() -> naming(StatusCode.CUT_NEEDS_TOPICS, unselected, topic -> topic.role()
-                        .isMirrored()))
-                .or(() -> naming(StatusCode.CUT_OMITS_TOPICS, topics, topic -> !isCovered(topic)))
-                .or(() -> naming(
-                        StatusCode.CUT_TOPICS_REFILLING,
-                        topics,
-                        topic -> topic.role().refill() != TopicRole.Refill.NONE));
-    }
-
-    /** Writes that were forwarded after the cut have been acknowledged by this cluster, and must not be truncated. */
-    private boolean hasChanged(LocalTopic topic) {
-        return isCovered(topic) && stored.topics().get(topic.name()).forwardingIndex() != topic.forwardingIndex();
-    }
-
-    private static Optional<Notice> naming(StatusCode code, List<LocalTopic> topics, Predicate<LocalTopic> which) {
-        return TopicResults.naming(
-                        code,
-                        topics.stream()
-                                .filter(which)
-                                .map(LocalTopic::name)
-                                .sorted()
-                                .toList())
-                .stream()
-                .findAny();
-    }
-
-    /** Reviews a failover of these topics. The stored cut then stays as it is until the stage of {@code then} has completed. */
-    public <T> CompletableFuture<T> review(List<LocalTopic> topics, Function<CutReview, CompletionStage<T>> then) {
+    /**
+     * Reviews a consistent failover of these topics. The stored cut then stays as it is until the stage of {@code then} has completed, which must not wait
+     * for the partitions to stop.
+     */
+    public <T> CompletableFuture<T> review(
+            List<LocalTopic> topics, boolean forced, Function<CutReview, CompletionStage<T>> then) {
         pins++;
-        return stored.settle()
-                .thenCompose(settled -> refusal(topics)
-                        .map(CutReview::refused)
-                        .map(CompletableFuture::completedFuture)
-                        .orElseGet(() -> plan(topics)))
-                .thenCompose(review -> flow.on(then.apply(review)))
+        return awaitTurn(topics, TURN_MS)
+                .thenCompose(settled -> reviewer.review(topics, forced))
+                .thenCompose(review -> review.refusal() == null
+                        ? release.admit(() -> then.apply(review))
+                        : flow.on(then.apply(review)))
                 .whenComplete((result, failure) -> pins--);
     }
 
-    private CompletableFuture<CutReview> plan(List<LocalTopic> topics) {
-        Map<MirrorPartition, PartitionCut> cuts = new LinkedHashMap<>();
-        topics.forEach(topic -> mirror.partitionsOf(topic)
-                .forEach(id -> cuts.put(id, stored.partition(id).orElseThrow())));
-        Set<String> names = topics.stream().map(LocalTopic::name).collect(Collectors.toSet());
-        return leaders.planCut(cuts).thenCombine(flow.on(mirror.groups().standings(names)), (found, standings) -> {
-            Map<String, List<CutPlan>> plans = new TreeMap<>();
-            cuts.keySet().forEach(id -> plans.computeIfAbsent(id.topic(), topic -> new ArrayList<>())
-                    .add(found.get(id)));
-            List<GroupOffsets> groups = stored.groups().stream()
-                    .filter(group -> group.transactional() && names.contains(group.topic()))
-                    .toList();
-            return cuts.keySet().stream()
-                    .<Notice>map(id -> found.get(id).problem())
-                    .filter(Objects::nonNull)
-                    .findFirst()
-                    .or(() -> deletedInput(groups, plans))
-                    .or(() -> activeGroups(groups, standings))
-                    // A round that began before the review may have ended meanwhile.
-                    .or(() -> refusal(topics))
-                    .map(CutReview::refused)
-                    .orElseGet(() -> new CutReview(
-                            null, stored.ageMs(), stored.header().orElseThrow().counted(), plans));
-        });
+    private CompletableFuture<Void> awaitTurn(List<LocalTopic> topics, long forMs) {
+        return selection
+                .renew()
+                .thenCompose(settled -> forMs > 0
+                                && selection.awaitsReceipts()
+                                && reviewer.otherFailover(topics).isPresent()
+                        ? flow.delay(POLL_MS).thenCompose(later -> awaitTurn(topics, forMs - POLL_MS))
+                        : CompletableFuture.completedFuture(null));
     }
 
-    /** An application could not recompute its dropped output from records that retention has deleted since the cut. */
-    private Optional<Notice> deletedInput(List<GroupOffsets> groups, Map<String, List<CutPlan>> plans) {
-        return groups.stream()
-                .flatMap(group -> group.offsets().entrySet().stream()
-                        .filter(each -> each.getValue().offset()
-                                        >= stored.topics()
-                                                .get(group.topic())
-                                                .partition(each.getKey())
-                                                .startOffset()
-                                && each.getValue().offset()
-                                        < plans.get(group.topic())
-                                                .get(each.getKey())
-                                                .startOffset())
-                        .map(each -> StatusCode.CUT_LOG_CLEANED.of(group.topic() + "-" + each.getKey())))
-                .findFirst();
+    /** Present if an ordinary failover of these topics would cost other topics their cut. */
+    public CompletableFuture<Optional<Notice>> spends(List<LocalTopic> topics) {
+        return mirror.config().keepsCut() && !stored.isLoaded()
+                ? stored.settle().thenCompose(loaded -> reviewer.spends(topics))
+                : reviewer.spends(topics);
     }
 
-    /** A running member would go on from its position, not from the offset that the failover sets. */
-    static Optional<Notice> activeGroups(List<GroupOffsets> groups, Map<String, Standing> standings) {
-        List<String> active = groups.stream()
-                .filter(GroupOffsets::transactional)
-                .filter(group -> standings
-                        .getOrDefault(group.group(), Standing.NONE)
-                        .subscribed()
-                        .contains(group.topic()))
-                .map(GroupOffsets::group)
-                .distinct()
-                .toList();
-        return TopicResults.naming(StatusCode.CUT_GROUPS_ACTIVE, active).stream()
-                .findAny();
+    /** The groups of an ordinary failover must not pass the cut while other topics keep it, because it may yet truncate their output. */
+    public CoveredOffsets.Limit offsetLimit(List<LocalTopic> topics) {
+        return reviewer.dependents(topics).isEmpty()
+                        || topics.stream()
+                                .anyMatch(topic -> selection.isInside(topic) && selection.isTransactional(topic))
+                ? CoveredOffsets.Limit.NONE
+                : new CoveredOffsets.Limit(
+                        stored.ageMs(),
+                        stored.groups().stream()
+                                .filter(group -> stored.topics().containsKey(group.topic()))
+                                .toList());
+    }
+
+    /** See {@link CutRelease#waitingFor}. */
+    public Optional<Notice> waitingFor() {
+        return release.waitingFor();
     }
 
     /** See {@link CoordinatorCalls#cutOf}. */
@@ -254,9 +180,11 @@ public final class ConsistentCuts {
         });
     }
 
-    /** See {@link CoordinatorCalls#cutMissed}. */
+    /** See {@link CoordinatorCalls#cutMissed}. A topic outside the cut costs the others nothing. */
     public CompletionStage<Void> onMissed(Notice problem) {
-        return stored.update(header -> isInUse() ? header.missed(problem.cause()) : header);
+        return stored.update(header -> selection.awaitsReceipts() && !problem.is(StatusCode.CUT_OMITS_TOPICS)
+                ? header.missed(problem.cause())
+                : header);
     }
 
     /** The log is about to differ from the source's from this offset on. See {@link CoordinatorCalls#beforePadding}. */
@@ -273,21 +201,43 @@ public final class ConsistentCuts {
     public CompletionStage<Void> onForced(Collection<String> topics) {
         return topics.stream()
                         .flatMap(name -> mirror.cluster().topic(name).stream())
-                        .anyMatch(ConsistentCuts::isStoppingAtCut)
+                        .anyMatch(CutSelection::isStoppingAtCut)
                 ? onMissed(StatusCode.CUT_ABANDONED.of())
                 : CompletableFuture.completedFuture(null);
     }
 
     /** See {@link CoordinatorCalls#beforeWritable}. Without a cut, the offsets are only clamped, as in any other stop. */
     public CompletionStage<Void> beforeWritable(List<FinalLog> logs) {
-        Map<Boolean, List<FinalLog>> atCut =
-                logs.stream().collect(Collectors.partitioningBy(log -> isStoppingAtCut(log.id())));
-        return atCut.get(true).isEmpty()
-                ? clamp(logs)
-                : stored.settle()
-                        .thenCompose(settled -> stored.header().isEmpty()
-                                ? clamp(logs)
-                                : CompletableFuture.allOf(clamp(atCut.get(false)), release.await(atCut.get(true))));
+        if (!mirror.config().keepsCut() && !selection.awaitsReceipts()) {
+            return clamp(logs);
+        }
+        return stored.settle().thenCompose(settled -> {
+            Map<Boolean, List<FinalLog>> atCut =
+                    logs.stream().collect(Collectors.partitioningBy(log -> isStoppingAtCut(log.id())));
+            CompletableFuture<Void> others = leaveCut(atCut.get(false)).thenCompose(left -> clamp(atCut.get(false)));
+            return atCut.get(true).isEmpty() ? others : CompletableFuture.allOf(others, release.await(atCut.get(true)));
+        });
+    }
+
+    /** The stored cut takes these logs for free of transactions. It must be given up if one has kept a later commit. */
+    private CompletableFuture<Void> leaveCut(List<FinalLog> logs) {
+        List<MirrorPartition> plain = logs.stream()
+                .map(FinalLog::id)
+                .filter(id -> mirror.cluster()
+                        .topic(id.topic())
+                        .filter(topic -> topic.role().isStopping() && !selection.isTransactional(topic))
+                        .isPresent())
+                .filter(id -> !mirror.leadership().released(id))
+                .toList();
+        if (plain.isEmpty() || (selection.remaining(List.of()).isEmpty() && !selection.awaitsReceipts())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return reviewer.plan(plain).thenCompose(plans -> plans.keySet().stream()
+                .filter(id -> plans.get(id).commits() > 0)
+                .findFirst()
+                .map(id ->
+                        onMissed(StatusCode.CUT_TOPICS_STOPPED.of(id.topic())).thenCompose(noted -> keeper.onSpent(id)))
+                .orElseGet(() -> CompletableFuture.completedFuture(null)));
     }
 
     private CompletableFuture<Void> clamp(List<FinalLog> logs) {
@@ -296,16 +246,29 @@ public final class ConsistentCuts {
 
     /** Completes when {@link #reached} and {@link #differences} can tell how the stops of these topics have ended. */
     public CompletionStage<Void> prepareReceipts(List<LocalTopic> topics) {
-        return topics.stream().anyMatch(topic -> topic.role().lastStop().isConsistent())
-                ? stored.settle()
-                : CompletableFuture.completedFuture(null);
+        List<LocalTopic> consistent = topics.stream()
+                .filter(topic -> topic.role().lastStop().isConsistent())
+                .toList();
+        if (consistent.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Set<Long> stops = consistent.stream().map(LocalTopic::desiredIndex).collect(Collectors.toSet());
+        return stored.settle().thenCompose(settled -> {
+            caveats = selection.caveats(mirror.cluster().topicsOf(mirror.name()).stream()
+                    .filter(topic -> stops.contains(topic.desiredIndex()))
+                    .toList());
+            // A partition that has never had a state becomes writable without asking the coordinator.
+            return consistent.stream().anyMatch(topic -> selection.isInside(topic) && selection.awaitsReceipt(topic))
+                    ? release.await(List.of())
+                    : CompletableFuture.completedFuture(null);
+        });
     }
 
     /** Empty unless the topic's stop has taken all partitions of its failover to the cut. */
     public Optional<Receipt.Cut> reached(LocalTopic topic, long stoppedAtMs) {
         return stored.header()
                 .filter(header -> topic.role().lastStop().isConsistent()
-                        && isCovered(topic)
+                        && selection.isInside(topic)
                         && header.applied()
                         && header.problem().isEmpty())
                 .map(header -> new Receipt.Cut(
@@ -319,6 +282,8 @@ public final class ConsistentCuts {
     public List<Notice> differences(LocalTopic topic) {
         if (!topic.role().lastStop().isConsistent()) {
             return List.of();
+        } else if (isOmitted(topic)) {
+            return List.of(StatusCode.CUT_OMITS_TOPICS.of(topic.name()));
         } else if (wasMissed(topic)) {
             String reason = stored.header()
                     .map(CutRows.Header::problem)
@@ -326,16 +291,18 @@ public final class ConsistentCuts {
                     .orElse(null);
             return List.of(StatusCode.CUT_MISSED.of().with("reason", reason));
         }
-        return stored
-                .header()
+        List<Notice> differences = new ArrayList<>(selection.isTransactional(topic) ? caveats.torn() : List.of());
+        if (!syncs.groupsOf(List.of(topic.name())).isEmpty()) {
+            differences.addAll(caveats.behind());
+        }
+        stored.header()
                 .map(CutRows.Header::groupsUnset)
                 .filter(names -> !names.isEmpty())
-                .map(StatusCode.CUT_GROUPS_UNSET::of)
-                .stream()
-                .toList();
+                .ifPresent(names -> differences.add(StatusCode.CUT_GROUPS_UNSET.of(names)));
+        return differences;
     }
 
-    /** Whether the topic was to be stopped at the cut, and was not. */
+    /** Whether a consistent failover has stopped the topic, but not at the cut. */
     public boolean wasMissed(LocalTopic topic) {
         return topic.role().lastStop().isConsistent() && reached(topic, 0).isEmpty();
     }

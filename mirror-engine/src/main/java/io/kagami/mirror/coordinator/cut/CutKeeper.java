@@ -71,6 +71,7 @@ final class CutKeeper {
     private final SourceCluster source;
     private final PartitionLeaders leaders;
     private final Syncs syncs;
+    private final CutSelection selection;
     private final StoredCut stored;
     private final BooleanSupplier inUse;
     private final Runnable discover;
@@ -113,14 +114,15 @@ final class CutKeeper {
             SourceCluster source,
             PartitionLeaders leaders,
             Syncs syncs,
-            StoredCut stored,
+            CutSelection selection,
             BooleanSupplier inUse,
             Runnable discover) {
         this.mirror = mirror;
         this.source = source;
         this.leaders = leaders;
         this.syncs = syncs;
-        this.stored = stored;
+        this.selection = selection;
+        this.stored = selection.stored();
         this.inUse = inUse;
         this.discover = discover;
     }
@@ -167,9 +169,10 @@ final class CutKeeper {
         }
         List<LocalTopic> topics = mirror.config().keepsCut() ? CutScope.mirrored(mirror) : List.of();
         Optional<Notice> forwarded = forwarded(topics);
-        boolean spent = stored.header()
-                .filter(header -> header.applied() || !header.problem().isEmpty())
-                .isPresent();
+        boolean spent = stored.header().filter(CutRows.Header::isUsed).isPresent();
+        if (spent && selection.isDivided()) {
+            return selection.renew();
+        }
         if (invalid || ((topics.isEmpty() || forwarded.isPresent() || spent) && !stored.isEmpty())) {
             endSession();
             return stored.delete(() -> !inUse.getAsBoolean()).thenAccept(deleted -> invalid &= !deleted);
@@ -420,6 +423,12 @@ final class CutKeeper {
     CompletableFuture<Void> beforeRepair(MirrorPartition id) {
         outdated = true;
         return beforeChange(id, cut -> cut.endOffset() > 0, StatusCode.CUT_LOG_REPAIRED);
+    }
+
+    /** Ends the session and deletes the stored cut, because the partition was stopped with a commit that the cut drops. */
+    CompletableFuture<Void> onSpent(MirrorPartition id) {
+        outdated = true;
+        return beforeChange(id, cut -> true, StatusCode.CUT_TOPICS_STOPPED);
     }
 
     private CompletableFuture<Void> beforeChange(

@@ -15,9 +15,10 @@ import java.util.function.ToLongFunction;
  * @param refusal null if it is possible; otherwise the other components say nothing
  * @param counted see {@link ProvenCut#counted}
  */
-public record CutReview(Notice refusal, long ageMs, boolean counted, Map<String, List<CutPlan>> plans) {
+public record CutReview(
+        Notice refusal, long ageMs, boolean counted, Map<String, List<CutPlan>> plans, List<Notice> warnings) {
     static CutReview refused(Notice refusal) {
-        return new CutReview(refusal, -1, false, Map.of());
+        return new CutReview(refusal, -1, false, Map.of(), List.of());
     }
 
     private long sum(String topic, ToLongFunction<CutPlan> figure) {

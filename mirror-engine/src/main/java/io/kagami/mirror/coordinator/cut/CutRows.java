@@ -57,6 +57,15 @@ final class CutRows {
                     : new Header(atMs, counted, groupFilter, checksum, false, why, groupsUnset);
         }
 
+        Header unused() {
+            return new Header(atMs, counted, groupFilter, checksum, false, "", "");
+        }
+
+        /** Whether it has the outcome of a failover. */
+        boolean isUsed() {
+            return applied || isMissed();
+        }
+
         boolean isMissed() {
             return !problem.isEmpty();
         }

@@ -163,6 +163,11 @@ final class StoredCut {
                 && scope.newTopics().contains(topic);
     }
 
+    /** False for a cut from before format version 9. */
+    boolean hasStandings() {
+        return rows.containsKey(CutRows.SCOPE);
+    }
+
     TopicStanding standing(LocalTopic topic) {
         TopicCut cut = topics.get(topic.name());
         boolean inside = cut != null && cut.topicId().equals(topic.topicId());

@@ -119,6 +119,7 @@ public final class Descriptions {
                         .filter(topic -> topic.role().isStopping())
                         .flatMap(topic -> statuses.of(topic.name()).stream()))
                 .ifPresent(notes::add);
+        assessor.cuts().waitingFor().ifPresent(notes::add);
         notes.addAll(source.notes());
         mirror.cluster().fullDisks().ifPresent(disks -> notes.add(StatusCode.DISK_FULL.of(disks)));
         statuses.all()

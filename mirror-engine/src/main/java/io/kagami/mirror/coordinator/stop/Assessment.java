@@ -31,6 +31,11 @@ public record Assessment(
         return admitted.stream().map(LocalTopic::name).toList();
     }
 
+    /** Null unless the topic goes to the consistent cut. */
+    CutReview cutOf(LocalTopic topic) {
+        return cut != null && cut.plans().containsKey(topic.name()) ? cut : null;
+    }
+
     /** Refuses all admitted topics. */
     Assessment refuse(Notice cause) {
         Map<String, Notice> all = new TreeMap<>(refusals);

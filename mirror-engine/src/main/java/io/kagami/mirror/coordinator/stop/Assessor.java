@@ -97,22 +97,24 @@ public final class Assessor {
             topics.forEach(topic -> StopRules.forceReason(topic, statuses.of(topic.name()), mirror::handedOverOffset)
                     .ifPresent(reason -> refusals.put(topic.name(), reason)));
         }
-        Assessment first = Assessment.of(topics, refusals);
         Function<Assessment, CompletionStage<T>> withGaps =
                 found -> options.hasOffsetGap() && !found.admitted().isEmpty()
                         ? gaps.review(found.names(), options.offsetGap(), review -> then.apply(found.with(review)))
                         : then.apply(found);
-        if (!options.isConsistent() || first.admitted().isEmpty()) {
+        Assessment first =
+                options.isConsistent() ? withUnaligned(topics, refusals, statuses) : Assessment.of(topics, refusals);
+        if (options.drains() || first.admitted().isEmpty()) {
             return withGaps.apply(first).toCompletableFuture();
+        } else if (options.isConsistent()) {
+            return cuts.review(
+                    first.admitted(),
+                    options.isForced(),
+                    review -> withGaps.apply(atCut(first, review, statuses, options)));
         }
-        return cuts.review(first.admitted(), review -> {
-            Assessment wider = review.refusal() != null && review.refusal().is(StatusCode.CUT_NEEDS_TOPICS)
-                    ? withUnaligned(topics, refusals, statuses)
-                    : first;
-            return wider.admitted().size() == first.admitted().size()
-                    ? withGaps.apply(atCut(first, review, statuses, options))
-                    : cuts.review(wider.admitted(), again -> withGaps.apply(atCut(wider, again, statuses, options)));
-        });
+        return cuts.spends(topics)
+                .thenCompose(spent -> withGaps.apply(
+                        spent.map(cost -> options.isForced() ? first.warn(List.of(cost)) : first.refuse(cost))
+                                .orElse(first)));
     }
 
     /** A topic that is being aligned would keep all others from their cut. The review shows whether its log still has all that the cut includes. */
@@ -133,7 +135,7 @@ public final class Assessor {
                 .or(() ->
                         options.hasStoredMode() ? needsFlag(assessment.admitted(), review, statuses) : Optional.empty())
                 .map(assessment::refuse)
-                .orElseGet(() -> assessment.with(review));
+                .orElseGet(() -> assessment.with(review).warn(review.warnings()));
     }
 
     /** The cut goes on aging in an outage, but nothing is copied after the source's last response. */
@@ -162,7 +164,11 @@ public final class Assessor {
                                     || options.isConsistent()
                                     || assessment.admitted().isEmpty()
                             ? CompletableFuture.completedFuture(CoveredOffsets.Preview.NONE)
-                            : syncs.covered().preview(assessment.admitted(), options.keepsLatestOffsets());
+                            : syncs.covered()
+                                    .preview(
+                                            assessment.admitted(),
+                                            options.keepsLatestOffsets(),
+                                            cuts.offsetLimit(assessment.admitted()));
                     return offsets.thenApply(preview -> new Forecast(assessment, stalls, preview));
                 });
     }

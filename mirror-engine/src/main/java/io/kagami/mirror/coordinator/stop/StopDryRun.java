@@ -194,7 +194,7 @@ final class StopDryRun {
             Optional.ofNullable(forecast.stalls().get(topic.name())).ifPresent(first::add);
             if (stop.options().drains()) {
                 first.addAll(delays(round(rounds, topic), forwarded, findings));
-            } else if (assessment.cut() != null) {
+            } else if (assessment.cutOf(topic) != null) {
                 first.add(assessment
                         .cut()
                         .forecast(topic.name())
@@ -293,7 +293,7 @@ final class StopDryRun {
     }
 
     private Notice forecast(LocalTopic topic, StatusSnapshot statuses, Assessor.Forecast forecast) {
-        CutReview cut = forecast.assessment().cut();
+        CutReview cut = forecast.assessment().cutOf(topic);
         boolean drain = stop.options().drains();
         List<PartitionStatus> parts = statuses.of(topic.name());
         List<Long> lags = parts.stream()

@@ -205,7 +205,11 @@ final class StopRun implements Steps<StopState> {
                         .onForced(options.isForced() ? stop.alreadyStopped() : List.of())
                         .thenCompose(abandoned -> shared.syncs()
                                 .covered()
-                                .choose(assessment.admitted(), options.keepsLatestOffsets(), assessor::syncAgeMs));
+                                .choose(
+                                        assessment.admitted(),
+                                        options.keepsLatestOffsets(),
+                                        assessor.cuts().offsetLimit(assessment.admitted()),
+                                        assessor::syncAgeMs));
         return chosen.thenCompose(done -> assessor.gaps().store(assessment.gaps()))
                 .thenCompose(stored -> record(assessment.names()));
     }
@@ -262,7 +266,15 @@ final class StopRun implements Steps<StopState> {
                     state,
                     state.afterInspection(
                             statuses.all().mapToLong(StopRules::stepsDone).sum(), nowMs()));
-            Notice reason = results.waitingFor(statuses.all());
+            Notice reason = results.waitingFor(statuses.all())
+                    .causedBy(
+                            shared
+                                    .assessor()
+                                    .cuts()
+                                    .waitingFor()
+                                    .filter(any -> stop.options().isConsistent())
+                                    .stream()
+                                    .toList());
             operation.waitingFor(() -> reason);
             return next;
         });

@@ -25,6 +25,12 @@ public record StopChoice(
         return partition < stableOffsets.size() ? stableOffsets.get(partition) : -1;
     }
 
+    /** Some offsets go back to this time. */
+    public StopChoice backTo(long atMs) {
+        long oldestMs = goesBack || offsetsAtMs >= 0 ? Math.min(offsetsAtMs, atMs) : atMs;
+        return new StopChoice(desiredIndex, round, latest, true, oldestMs, leftOut, stableOffsets);
+    }
+
     public StopChoice with(String otherLeftOut, List<Long> otherOffsets) {
         return new StopChoice(desiredIndex, round, latest, goesBack, offsetsAtMs, otherLeftOut, otherOffsets);
     }

@@ -4,6 +4,7 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.loop.Flow;
@@ -61,6 +62,11 @@ public final class CoveredOffsets {
         public static final Preview NONE = new Preview(Map.of(), List.of());
     }
 
+    /** Offsets of this age, which the groups must not pass even if later ones are covered. */
+    public record Limit(long ageMs, List<GroupOffsets> offsets) {
+        public static final Limit NONE = new Limit(0, List.of());
+    }
+
     private final MirrorContext mirror;
     private final SyncedGroups synced;
     private final CoveredStore store;
@@ -93,7 +99,8 @@ public final class CoveredOffsets {
      *
      * @param syncAgeMs of a topic's latest offsets, or -1
      */
-    public CompletableFuture<Void> choose(List<LocalTopic> topics, boolean latest, ToLongFunction<String> syncAgeMs) {
+    public CompletableFuture<Void> choose(
+            List<LocalTopic> topics, boolean latest, Limit limit, ToLongFunction<String> syncAgeMs) {
         if (topics.isEmpty() || store.rounds().isEmpty()) {
             return CompletableFuture.completedFuture(null);
         }
@@ -107,12 +114,40 @@ public final class CoveredOffsets {
                     .filter(LocalTopic::isForwarded)
                     .forEach(topic -> synced.forEach(topic.topicId(), (key, last) -> {
                         if (isWrittenBack(key, last)) {
-                            store.fix(key, last.sourceOffset());
+                            store.fix(key, GroupPosition.consumer(last.sourceOffset(), -1, ""));
                         }
                     }));
-            choices(mirrored, statuses, latest, syncAgeMs).forEach(store::put);
+            Map<Uuid, StopChoice> choices = choices(mirrored, statuses, latest, syncAgeMs);
+            applyLimit(choices, limit).forEach(store::fix);
+            choices.forEach(store::put);
             return flush();
         });
+    }
+
+    /** Returns the limit's offsets that are below the chosen ones, and changes the choices of their topics to go back to them. */
+    private Map<SyncedOffsets.Key, GroupPosition> applyLimit(Map<Uuid, StopChoice> choices, Limit limit) {
+        Map<SyncedOffsets.Key, GroupPosition> lower = new HashMap<>();
+        for (GroupOffsets group : limit.offsets()) {
+            Uuid id = mirror.cluster()
+                    .topic(group.topic())
+                    .map(LocalTopic::topicId)
+                    .orElse(Uuid.ZERO_UUID);
+            StopChoice choice = choices.get(id);
+            if (choice == null || choice.latest()) {
+                continue;
+            }
+            group.offsets().forEach((partition, position) -> {
+                SyncedOffsets.Key key = new SyncedOffsets.Key(group.group(), id, partition);
+                if (store.history(key)
+                        .filter(history -> position.offset()
+                                < history.nearest(choice.round()).offset())
+                        .isPresent()) {
+                    lower.put(key, position);
+                    choices.put(id, choice.backTo(clock.getAsLong() - limit.ageMs()));
+                }
+            });
+        }
+        return lower;
     }
 
     /** Whether the source's offset is the progress of a group that has moved to this cluster. */
@@ -192,11 +227,12 @@ public final class CoveredOffsets {
         return groups;
     }
 
-    public CompletableFuture<Preview> preview(List<LocalTopic> topics, boolean latest) {
+    public CompletableFuture<Preview> preview(List<LocalTopic> topics, boolean latest, Limit limit) {
         CompletableFuture<StatusSnapshot> read =
                 store.rounds().isEmpty() ? CompletableFuture.completedFuture(NO_STATUSES) : coverage.statuses();
         return read.thenApply(statuses -> {
             Map<Uuid, StopChoice> choices = choices(topics, statuses, latest, topic -> -1);
+            applyLimit(choices, limit);
             List<Notice> warnings = new ArrayList<>();
             choices.values().stream().flatMap(CoveredOffsets::leftOut).findAny().ifPresent(warnings::add);
 

@@ -176,11 +176,11 @@ public final class CoveredStore {
     }
 
     /** Makes the offset the value of all rounds. */
-    void fix(SyncedOffsets.Key key, long offset) {
+    void fix(SyncedOffsets.Key key, GroupPosition offset) {
         Map<Integer, OffsetHistory> partitions =
                 ofTopic(key.topicId()).computeIfAbsent(key.group(), any -> new TreeMap<>());
-        OffsetHistory replaced =
-                partitions.put(key.partition(), OffsetHistory.of(0, GroupPosition.consumer(offset, -1, "")));
+        OffsetHistory replaced = partitions.put(key.partition(), OffsetHistory.of(0, offset));
+        metadata += offset.metadata().length();
         metadata -= replaced == null ? 0 : metadata(Map.of(key.partition(), replaced));
         changedRows.add(Row.of(key));
     }

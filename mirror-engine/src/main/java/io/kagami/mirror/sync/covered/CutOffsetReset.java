@@ -1,6 +1,7 @@
 package io.kagami.mirror.sync.covered;
 
 import io.kagami.mirror.MirrorContext;
+import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.group.GroupPosition;
@@ -8,7 +9,9 @@ import io.kagami.mirror.core.group.GroupRules;
 import io.kagami.mirror.core.group.SyncedOffset;
 import io.kagami.mirror.core.group.SyncedOffset.State;
 import io.kagami.mirror.loop.Flow;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.PartitionLeaders;
+import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalCluster.Refused;
 import io.kagami.mirror.ports.LocalGroups.Change;
 import io.kagami.mirror.ports.LocalGroups.Standing;
@@ -19,25 +22,43 @@ import io.kagami.mirror.status.FinalLog;
 import io.kagami.mirror.sync.offsets.OffsetCommits;
 import io.kagami.mirror.sync.offsets.SyncedGroups;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.platform.Tasks;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Gives the groups the offsets that they had at a consistent cut, even backwards. Unlike {@link OffsetClamp}, it fails unless all of them are on disk.
- * Used once, on the mirror's loop only.
+ * Gives the groups the offsets that they had at a consistent cut, even backwards. A group that this cluster cannot take is left out and named. Used once,
+ * on the mirror's loop only.
  */
 public final class CutOffsetReset {
+    private static final int DELETIONS_AT_ONCE = 100;
+    private static final String OTHER_TYPE = "another type of group has its ID";
+    private static final String NO_ROOM = "its coordinator is full";
+
+    /**
+     * @param unset names the groups that get no offset; empty if there are none
+     * @param problem why transactions lack their offsets, or null
+     */
+    public record Outcome(String unset, Notice problem) {}
+
     private record Row(String group, String topic) {}
 
     private final MirrorContext mirror;
@@ -46,78 +67,226 @@ public final class CutOffsetReset {
     private final OffsetCommits commits;
     private final Map<Row, GroupOffsets> cut = new HashMap<>();
     private final Predicate<MirrorPartition> isNew;
+    private final Predicate<String> lacksRoom;
+    private final Map<String, Standing> standings = new HashMap<>();
     private final Map<String, Map<PartitionName, Change>> deletions = new TreeMap<>();
     private final Set<String> unset = new TreeSet<>();
-    private final Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
-    private String problem;
+    /** The groups that no retry helps, with the reasons. */
+    private final Map<String, String> blocked = new TreeMap<>();
+    /** By group, the reads and changes that have not succeeded yet. */
+    private final Map<String, Integer> pending = new TreeMap<>();
 
-    /** @param isNew whether the partition was added after the cut */
+    private final Map<SyncedOffsets.Key, SyncedOffset> toStore = new HashMap<>();
+    private String commitFailure = "a group or a partition's leader has changed meanwhile";
+    /** Why a group coordinator has not responded, or null. */
+    private String unavailable;
+
+    /**
+     * @param isNew whether the partition was added after the cut
+     * @param lacksRoom whether the last sync has found no room for some of the topic's offsets
+     */
     public CutOffsetReset(
             MirrorContext mirror,
             PartitionLeaders leaders,
             SyncedGroups synced,
             List<GroupOffsets> offsets,
-            Predicate<MirrorPartition> isNew) {
+            Predicate<MirrorPartition> isNew,
+            Predicate<String> lacksRoom) {
         this.mirror = mirror;
         this.synced = synced;
         this.flow = new Flow(mirror.executor());
         this.commits = new OffsetCommits(mirror, leaders);
         this.isNew = isNew;
+        this.lacksRoom = lacksRoom;
         offsets.forEach(group -> cut.put(new Row(group.group(), group.topic()), group));
     }
 
-    /** @param record stores that the offsets are set, given the groups that have lost one. A repetition before that still needs the synced offsets. */
-    public CompletableFuture<Void> run(List<FinalLog> logs, Function<Set<String>, CompletionStage<Void>> record) {
-        Map<String, List<FinalLog>> byTopic =
-                logs.stream().collect(Collectors.groupingBy(log -> log.id().topic()));
-        return flow.on(mirror.groups().standings(byTopic.keySet()))
-                .thenCompose(standings -> {
-                    Set<Row> rows = new HashSet<>(cut.keySet());
-                    standings.forEach((group, standing) ->
-                            standing.offsets().keySet().forEach(at -> rows.add(new Row(group, at.topic()))));
-                    byTopic.keySet().forEach(topic -> synced.groupsOf(List.of(topic))
-                            .forEach(group -> rows.add(new Row(group, topic))));
-                    rows.forEach(row -> byTopic.getOrDefault(row.topic(), List.of())
-                            .forEach(log -> decide(row, log, standings.getOrDefault(row.group(), Standing.NONE))));
-                    return commits.run();
-                })
-                .thenAccept(failures ->
-                        failures.forEach(failure -> problem = failure.notice().text()))
-                .thenCompose(committed -> flow.each(deletions.keySet(), 100, this::delete))
-                .thenCompose(deleted -> {
-                    if (problem != null) {
-                        throw new Refused(Errors.COORDINATOR_NOT_AVAILABLE.code(), problem);
+    /** What {@link #run} would find for these topics. It changes nothing. */
+    public CompletableFuture<Outcome> preview(List<LocalTopic> topics) {
+        Set<String> names = topics.stream().map(LocalTopic::name).collect(Collectors.toSet());
+        Map<String, List<MirrorPartition>> partitions =
+                topics.stream().collect(Collectors.toMap(LocalTopic::name, mirror::partitionsOf));
+        Set<String> crowded = names.stream().filter(lacksRoom).collect(Collectors.toSet());
+        return read(partitions, false).thenApply(rows -> {
+            for (Row row : rows) {
+                for (MirrorPartition id : partitions.get(row.topic())) {
+                    boolean follows = follows(row, id);
+                    if (follows && target(row, id) == null) {
+                        unset.add(row.group());
+                    } else if (follows
+                            && crowded.contains(row.topic())
+                            && standing(row).offset(id.at()) < 0) {
+                        blocked.put(row.group(), NO_ROOM);
                     }
-                    return flow.on(mirror.groups().flush());
-                })
-                .thenCompose(flushed -> record.apply(unset))
-                .thenCompose(recorded -> synced.store(toStore));
+                }
+            }
+            return outcome();
+        });
     }
 
-    private void decide(Row row, FinalLog log, Standing standing) {
+    /**
+     * Unless it is the last attempt, it fails with a {@link Halt} if a retry may set further offsets.
+     *
+     * @param record stores that the offsets are set. A repetition before that still needs the synced offsets.
+     */
+    public CompletableFuture<Void> run(
+            List<FinalLog> logs, boolean last, Function<Outcome, CompletionStage<Void>> record) {
+        Map<MirrorPartition, List<FinalLog>> byId = logs.stream().collect(Collectors.groupingBy(FinalLog::id));
+        Map<String, List<MirrorPartition>> partitions =
+                byId.keySet().stream().collect(Collectors.groupingBy(MirrorPartition::topic));
+        return read(partitions, last)
+                .thenCompose(rows -> {
+                    rows.forEach(row -> partitions.get(row.topic()).forEach(id -> byId.get(id)
+                            .forEach(log -> decide(row, log))));
+                    return commits.run();
+                })
+                .thenCompose(failures -> {
+                    failures.forEach(failure -> commitFailure = failure.notice().cause());
+                    commits.refused().forEach(key -> blocked.put(key.group(), NO_ROOM));
+                    return flow.each(deletions.keySet(), DELETIONS_AT_ONCE, this::delete);
+                })
+                .thenCompose(deleted -> {
+                    retryUnless(last);
+                    return call(mirror.groups().flush(), flushed -> {});
+                })
+                // A member that has joined meanwhile may have read the earlier offsets.
+                .thenCompose(flushed ->
+                        unavailable == null ? readAll(partitions.keySet()) : CompletableFuture.completedFuture(null))
+                .thenCompose(reread -> {
+                    retryUnless(last);
+                    return record.apply(outcome());
+                })
+                .thenCompose(recorded -> {
+                    toStore.keySet().removeIf(key -> pending.containsKey(key.group()));
+                    return synced.store(toStore);
+                });
+    }
+
+    /** A failure becomes part of the outcome. */
+    private <T> CompletableFuture<Void> call(CompletionStage<T> request, Consumer<T> then) {
+        return flow.on(request).handle((value, failure) -> {
+            if (failure == null) {
+                then.accept(value);
+            } else {
+                unavailable = Texts.reason(failure);
+            }
+            return null;
+        });
+    }
+
+    private CompletableFuture<Void> readAll(Set<String> topics) {
+        return call(mirror.groups().standings(topics), standings::putAll);
+    }
+
+    /**
+     * Completes with the rows of the groups that it has read. The listing omits a group without offsets, and fails if any coordinator does, so the
+     * remaining groups are requested by name.
+     */
+    private CompletableFuture<List<Row>> read(Map<String, List<MirrorPartition>> partitions, boolean last) {
+        cut.keySet().removeIf(row -> !partitions.containsKey(row.topic()));
+        return readAll(partitions.keySet()).thenCompose(listed -> {
+            if (unavailable != null && !last) {
+                return CompletableFuture.completedFuture(List.of());
+            }
+            Set<Row> rows = new HashSet<>(cut.keySet());
+            standings.forEach((group, standing) ->
+                    standing.offsets().keySet().forEach(at -> rows.add(new Row(group, at.topic()))));
+            partitions.keySet().forEach(topic -> synced.groupsOf(List.of(topic))
+                    .forEach(group -> rows.add(new Row(group, topic))));
+            Map<String, List<PartitionName>> unlisted = new TreeMap<>();
+            rows.stream().filter(row -> !standings.containsKey(row.group())).forEach(row -> partitions
+                    .get(row.topic())
+                    .forEach(id -> unlisted.computeIfAbsent(row.group(), group -> new ArrayList<>())
+                            .add(id.at())));
+            return Tasks.all(unlisted.keySet().stream()
+                            .map(group -> readGroup(group, unlisted.get(group)))
+                            .toList())
+                    .thenApply(done -> rows.stream()
+                            .filter(row -> standings.containsKey(row.group()))
+                            .toList());
+        });
+    }
+
+    private CompletableFuture<Void> readGroup(String group, List<PartitionName> partitions) {
+        Consumer<Boolean> result = expect(group);
+        return call(mirror.groups().standing(group, partitions), standing -> {
+            standings.put(group, standing);
+            result.accept(true);
+        });
+    }
+
+    /** The group is pending until the result is told of a success. */
+    private Consumer<Boolean> expect(String group) {
+        pending.merge(group, 1, Integer::sum);
+        return succeeded -> {
+            if (succeeded) {
+                pending.computeIfPresent(group, (same, count) -> count == 1 ? null : count - 1);
+            }
+        };
+    }
+
+    private Standing standing(Row row) {
+        return standings.getOrDefault(row.group(), Standing.NONE);
+    }
+
+    private static SyncedOffsets.Key key(Row row, MirrorPartition id) {
+        return new SyncedOffsets.Key(row.group(), id.topicId(), id.partition());
+    }
+
+    /** Null if the cut has no such offset. */
+    private GroupPosition kept(Row row, MirrorPartition id) {
+        return cut.containsKey(row) ? cut.get(row).offsets().get(id.partition()) : null;
+    }
+
+    private boolean isTransactional(Row row) {
+        return cut.containsKey(row) && cut.get(row).transactional();
+    }
+
+    /** Whether the cut decides the offset. It notes a group that is blocked by its type. */
+    private boolean follows(Row row, MirrorPartition id) {
+        GroupPosition kept = kept(row, id);
+        if ((kept == null && synced.isAbsent(key(row, id)))
+                || !mirror.config().syncs().groups().matches(row.group())) {
+            return false;
+        } else if (kept != null && standing(row).conflictsWith(kept)) {
+            blocked.put(row.group(), OTHER_TYPE);
+            return false;
+        }
+        return isTransactional(row) || !standing(row).subscribed().contains(row.topic());
+    }
+
+    /** Null if the group gets no offset. A share group always gets one, because it would start at the log end by default. */
+    private GroupPosition target(Row row, MirrorPartition id) {
+        GroupPosition kept = kept(row, id);
+        GroupPosition start = GroupPosition.consumer(0, -1, "");
+        if (kept != null) {
+            return kept;
+        } else if (standing(row).conflictsWith(start)) {
+            return standing(row).isShare() ? start.asShare() : null;
+        }
+        return isNew.test(id) ? start : null;
+    }
+
+    private void decide(Row row, FinalLog log) {
         GroupRules.Log range = log.range()
                 .orElseThrow(
                         () -> new Refused(Errors.KAFKA_STORAGE_ERROR.code(), "the log of " + log.id() + " is offline"));
-        SyncedOffsets.Key key =
-                new SyncedOffsets.Key(row.group(), log.id().topicId(), log.id().partition());
+        SyncedOffsets.Key key = key(row, log.id());
         SyncedOffset last = synced.get(key);
-        GroupOffsets atCut = cut.getOrDefault(row, new GroupOffsets(row.group(), row.topic(), false, Map.of()));
-        GroupPosition kept = atCut.offsets().get(log.id().partition());
-        long current = standing.offset(log.at());
-        boolean share = standing.isShare();
-        boolean follows =
-                mirror.config().syncs().groups().matches(row.group()) && (kept != null || !synced.isAbsent(key));
-        boolean hasMoved = standing.subscribed().contains(row.topic())
-                || (current >= 0 && (last == null || current > Math.max(last.sourceOffset(), range.startOffset())));
-        if (!follows || (hasMoved && !atCut.transactional())) {
+        GroupPosition target = target(row, log.id());
+        long current = standing(row).offset(log.at());
+        boolean hasMoved =
+                current >= 0 && (last == null || current > Math.max(last.sourceOffset(), range.startOffset()));
+        if (!follows(row, log.id()) || (hasMoved && !isTransactional(row))) {
             if (current > log.mirroredEnd()) {
-                GroupPosition own = standing.offsets().get(log.at());
-                set(row, log, current, log.mirroredEnd(), own);
+                set(
+                        row,
+                        log,
+                        current,
+                        log.mirroredEnd(),
+                        standing(row).offsets().get(log.at()));
             }
-        } else if (kept != null || isNew.test(log.id()) || share) {
-            // Without an offset, a share group would start at the log end by default.
-            GroupPosition found = kept == null ? GroupPosition.consumer(0, -1, "") : kept;
-            GroupPosition target = share ? found.asShare() : found;
+        } else if (target != null) {
             set(row, log, current, range.clamp(Math.min(target.offset(), log.mirroredEnd())), target);
             toStore.put(key, new SyncedOffset(target.offset(), State.SYNCED));
         } else {
@@ -136,18 +305,57 @@ public final class CutOffsetReset {
         commits.add(
                 row.group(),
                 new FencedOffset(log.id(), log.action(), current, offset, original, true),
-                applied -> require(applied, row.group()));
+                expect(row.group()));
     }
 
     private CompletionStage<Void> delete(String group) {
-        return flow.on(mirror.groups().delete(group, deletions.get(group)))
-                .thenAccept(deleted ->
-                        require(deleted.size() == deletions.get(group).size(), group));
+        Consumer<Boolean> result = expect(group);
+        return call(
+                mirror.groups().delete(group, deletions.get(group)),
+                deleted -> result.accept(deleted.size() == deletions.get(group).size()));
     }
 
-    private void require(boolean applied, String group) {
-        if (!applied) {
-            problem = "group " + Printable.of(group) + " or a partition's leader changed while the offsets were set";
+    private void retryUnless(boolean last) {
+        if (!last && failure().isPresent()) {
+            throw new Halt(failure().get());
         }
+    }
+
+    private Optional<Notice> failure() {
+        List<String> groups = pending.keySet().stream()
+                .filter(group -> !blocked.containsKey(group))
+                .toList();
+        return groups.isEmpty()
+                ? Optional.ofNullable(unavailable).map(StatusCode.CUT_OFFSETS_FAILED::of)
+                : Optional.of(StatusCode.CUT_OFFSETS_FAILED.of("for " + Texts.named(groups, Printable::of) + ", "
+                        + Objects.requireNonNullElse(unavailable, commitFailure)));
+    }
+
+    /** A running member would go on from its position, not from the offset that the failover sets. */
+    private Outcome outcome() {
+        Set<String> named = new LinkedHashSet<>(blocked.keySet());
+        named.addAll(unset);
+        Optional<Notice> problem = failure()
+                .or(() -> transactional(
+                        StatusCode.CUT_GROUPS_ACTIVE,
+                        row -> !blocked.containsKey(row.group())
+                                && standing(row).subscribed().contains(row.topic())))
+                .or(() -> transactional(StatusCode.CUT_GROUPS_BLOCKED, row -> blocked.containsKey(row.group())));
+        return new Outcome(Texts.named(named, this::name), problem.orElse(null));
+    }
+
+    private Optional<Notice> transactional(StatusCode code, Predicate<Row> which) {
+        List<String> groups = cut.keySet().stream()
+                .filter(this::isTransactional)
+                .filter(which)
+                .map(Row::group)
+                .distinct()
+                .sorted()
+                .toList();
+        return groups.isEmpty() ? Optional.empty() : Optional.of(code.of(Texts.named(groups, this::name)));
+    }
+
+    private String name(String group) {
+        return Printable.of(group) + (blocked.containsKey(group) ? " (" + blocked.get(group) + ")" : "");
     }
 }

@@ -83,7 +83,7 @@ public final class OffsetCommits {
     }
 
     /** After {@link #run}, the new offsets of the commits for which a group coordinator had no room. */
-    List<SyncedOffsets.Key> refused() {
+    public List<SyncedOffsets.Key> refused() {
         return refused;
     }
 

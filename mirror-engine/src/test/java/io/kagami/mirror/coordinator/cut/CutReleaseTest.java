@@ -10,16 +10,19 @@ import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.role.TopicRole;
+import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.ManualLoop;
 import io.kagami.mirror.ports.Leadership;
 import io.kagami.mirror.ports.LocalCluster;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
-import io.kagami.mirror.ports.LocalGroups;
-import io.kagami.mirror.ports.LocalGroups.Standing;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.FinalLog;
+import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.mirror.status.StatusSnapshot;
+import io.kagami.mirror.sync.covered.CutOffsetReset;
+import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,10 +45,11 @@ class CutReleaseTest {
             0);
 
     private final ManualLoop loop = new ManualLoop();
-    private final Map<String, Standing> standings = new HashMap<>();
+    private final List<PartitionStatus> statuses = new ArrayList<>();
     private final List<FinalLog> reset = new ArrayList<>();
     private final List<FinalLog> clamped = new ArrayList<>();
     private boolean resetFails;
+    private Notice problem;
     private StoredCut stored;
     private CutRelease release;
 
@@ -62,23 +66,25 @@ class CutReleaseTest {
                         any -> List.of(TOPIC),
                         "leadership",
                         any -> port(Leadership.class, "released", id -> false)));
-        LocalGroups groups = port(LocalGroups.class, "standings", any -> CompletableFuture.completedFuture(standings));
-        MirrorContext mirror = Ports.context(loop, cluster, groups, new MemoryStore());
+        MirrorContext mirror = Ports.context(loop, cluster, null, new MemoryStore());
         stored = new StoredCut(mirror);
         release = new CutRelease(
-                mirror,
-                stored,
-                (logs, offsets, isNew, record) -> {
+                new CutSelection(mirror, stored, topic -> false),
+                (logs, last, record) -> {
+                    if (!last && problem != null && problem.is(StatusCode.CUT_OFFSETS_FAILED)) {
+                        return CompletableFuture.failedFuture(new Halt(problem));
+                    }
                     if (resetFails) {
                         return CompletableFuture.failedFuture(new IllegalStateException("no coordinator"));
                     }
                     reset.addAll(logs);
-                    return record.apply(Set.of()).toCompletableFuture();
+                    return record.apply(new CutOffsetReset.Outcome("", problem)).toCompletableFuture();
                 },
                 logs -> {
                     clamped.addAll(logs);
                     return CompletableFuture.completedFuture(null);
-                });
+                },
+                topics -> CompletableFuture.completedFuture(new StatusSnapshot(Map.of("t", statuses), List.of())));
         ProvenCut cut = new ProvenCut(
                 0,
                 false,
@@ -124,19 +130,58 @@ class CutReleaseTest {
     }
 
     @Test
-    void offsetsThatCannotBeSetBlockTheRelease() {
-        resetFails = true;
+    void offsetsThatCannotBeSetBlockTheReleaseOnlyForAWhile() {
+        problem = StatusCode.CUT_OFFSETS_FAILED.of("no coordinator");
         CompletableFuture<Void> first = reach(0);
 
         assertThat(reach(1)).isCompletedExceptionally();
         assertThat(first).isCompletedExceptionally();
         assertThat(header().applied()).isFalse();
+        assertThat(release.waitingFor()).contains(problem);
+
+        loop.run(CutRelease.OFFSETS_PATIENCE_MS);
+        reach(0);
+        assertThat(reach(1)).isCompleted();
+        assertThat(header().isMissed()).isTrue();
+        assertThat(release.waitingFor()).isEmpty();
+    }
+
+    private void waitFor(long ms) {
+        for (long waitedMs = 0; waitedMs < ms; waitedMs += CutRelease.WAIT_MS) {
+            reach(0);
+            loop.run(CutRelease.WAIT_MS);
+        }
+    }
+
+    @Test
+    void aSlowPartitionIsAwaitedButOneWithoutALeaderIsNot() {
+        waitFor(2 * CutRelease.PARTITION_PATIENCE_MS);
+        assertThat(release.waitingFor()).contains(StatusCode.CUT_NOT_REACHED.of("t-1"));
+
+        statuses.add(PartitionStatus.unknown(log(1).id(), "no leader"));
+        waitFor(CutRelease.PARTITION_PATIENCE_MS);
+        assertThat(header().isMissed()).isFalse();
+        waitFor(CutRelease.WAIT_MS);
+        assertThat(header().isMissed()).isTrue();
+        assertThat(reach(0)).isCompleted();
+    }
+
+    @Test
+    void theOffsetsWaitForAFailoverThatIsBeingRecorded() {
+        CompletableFuture<Void> recorded = new CompletableFuture<>();
+        run(release.admit(() -> recorded));
+        reach(0);
+        CompletableFuture<Void> last = reach(1);
+        assertThat(reset).isEmpty();
+
+        recorded.complete(null);
+        assertThat(run(last)).isCompleted();
     }
 
     @Test
     void aTransactionalGroupThatHasJoinedMeanwhileVoidsTheGuarantee() {
         reach(0);
-        standings.put("g", new Standing(Set.of("t"), Map.of()));
+        problem = StatusCode.CUT_GROUPS_ACTIVE.of("g");
 
         assertThat(reach(1)).isCompleted();
         assertThat(header().isMissed()).isTrue();

@@ -27,6 +27,22 @@ class OffsetHistoryTest {
     }
 
     @Test
+    void onlyAShareGroupChangesWithoutANewOffset() {
+        GroupPosition first = new GroupPosition(10, -1, "first", GroupPosition.Type.SHARE);
+        GroupPosition second = new GroupPosition(10, -1, "second", GroupPosition.Type.SHARE);
+        OffsetHistory share = OffsetHistory.of(1, first).with(2, second, kept(1L));
+        assertThat(share.at(1)).contains(first);
+        assertThat(share.endsWith(first)).isFalse();
+        assertThat(share.endsWith(second)).isTrue();
+
+        GroupPosition repeated = GroupPosition.consumer(10, 3, "again");
+        OffsetHistory consumer = OffsetHistory.of(1, at(10));
+        assertThat(consumer.endsWith(repeated)).isTrue();
+        assertThat(consumer.endsWith(at(11))).isFalse();
+        assertThat(consumer.with(2, repeated, kept(1L))).isEqualTo(OffsetHistory.of(1, repeated));
+    }
+
+    @Test
     void onlyTheValuesOfKeptRoundsStay() {
         OffsetHistory history = OffsetHistory.of(1, at(1));
         for (long round = 2; round <= 100; round++) {
