@@ -4,6 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.log.LogOptions;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -47,5 +49,12 @@ class SourceAuditTest {
         SimpleRecord old = aged(LAG_MS, new byte[1]);
         assertThat(audit.mayReplace(batch(young, old), batch(young))).isTrue();
         assertThat(audit.mayReplace(batch(old, young), batch(old))).isFalse();
+    }
+
+    @Test
+    void aTombstoneIsReadAsAKeyWithoutAValue() throws Exception {
+        List<Boolean> values = new ArrayList<>();
+        audit.readKeys(batch(aged(0, new byte[1]), aged(0, null)), (offset, key, hasValue) -> values.add(hasValue));
+        assertThat(values).containsExactly(true, false);
     }
 }

@@ -32,4 +32,20 @@ class RemovalTest {
         assertThat(Stream.of(Reason.values()).flatMap(reason -> reason.holds().stream()))
                 .containsOnly(Hold.values());
     }
+
+    @Test
+    void anExtentExcludesItsEndOffset() {
+        Extent extent = Removal.below(15, Reason.RETENTION).extentIn(10, 20);
+        assertThat(extent.lastOffset()).isEqualTo(14);
+        assertThat(extent.isEmpty()).isFalse();
+        assertThat(Removal.from(20, Reason.SOURCE_TRUNCATION).extentIn(10, 20).isEmpty())
+                .isTrue();
+    }
+
+    @Test
+    void aRestartBeyondTheLogEndAlsoLosesTheOffsetsBetween() {
+        Removal restart = Removal.restartAt(30, Reason.SOURCE_START).announcedUpTo(20);
+        assertThat(restart.extentIn(10, 20).extendedTo(restart.offset())).isEqualTo(new Extent(10, 30));
+        assertThat(restart.reason().scope()).isEqualTo(Removal.Scope.PARTITION);
+    }
 }

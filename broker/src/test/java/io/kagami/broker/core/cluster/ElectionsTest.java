@@ -302,4 +302,79 @@ class ElectionsTest {
 
         assertThat(site.partition().leader()).isIn(brokers).isNotEqualTo(restored);
     }
+
+    /** Nodes of all releases must elect the same leader from the same records. */
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            # metadata version | steps | leader
+            4 | fence 1 2 3; crash 3 | -1
+            4 | min-isr 1; fence 1 2 3; crash 3 | 3
+            4 | fence 1 2 3; crash 3; crash 2; end 3 0 9 | -1
+            4 | fence 1 2 3; crash 3; crash 2; end 3 0 9; end 2 0 8 | 3
+            4 | fence 1 2 3; crash 3; LOST 3; crash 2; end 3 -1 0; end 2 0 8 | -1
+            4 | fence 1 2 3; restart 1; unclean | 1
+            4 | fence 1 2 3; restart 1; crash 3; unclean | 3
+            4 | fence 1 2 3; restart 1; crash 2; crash 3; end 3 0 9; unclean | 3
+            3 | fence 1 2 3; restart 1; crash 3; unclean | 1
+            """)
+    void aClusterWithAnOlderNodeKeepsThatNodesRules(int version, String steps, int leader) {
+        cluster = new TestCluster();
+        cluster.apply(
+                new BrokerRegistered(new Registration(4, new Uuid(9, 4), true, Map.of(), null, 1, false, version), -1));
+        play("crash 1; crash 2; crash 3");
+        cluster.withTopic("t", 2, 1, 2, 3);
+        play(steps);
+        assertThat(cluster.partition().leader()).isEqualTo(leader);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+            # steps | leader epoch | elected epoch | partition epoch
+            preferred | 0 | 0 | 0
+            fence 3 | 0 | 0 | 1
+            fence 1 | 1 | 1 | 1
+            OFFLINE 3 | 1 | 0 | 1
+            reassign 1 2 | 1 | 0 | 1
+            reassign 1 2 3 4; isr 1 2 3 4 | 0 | 0 | 2
+            """)
+    void theLeaderEpochRisesWhenAcknowledgementsMustBeForgotten(
+            String steps, int leaderEpoch, int electedEpoch, int partitionEpoch) {
+        play(steps);
+        assertThat(cluster.partition())
+                .returns(leaderEpoch, PartitionImage::leaderEpoch)
+                .returns(electedEpoch, PartitionImage::electedEpoch)
+                .returns(partitionEpoch, PartitionImage::partitionEpoch)
+                .returns(List.of(), PartitionImage::adding);
+    }
+
+    @Test
+    void theReportsOfOneElectionDoNotDecideTheNext() {
+        play("fence 1 2 3; crash 3; crash 2; end 3 0 9; end 2 0 8");
+        assertThat(cluster.partition().logEnds()).isEmpty();
+    }
+
+    @Test
+    void aReplicaThatIsBeingAddedDoesNotRaiseTheMinimumIsr() {
+        cluster = TestCluster.of(4).withTopic("t", 3, 1, 2);
+        play("reassign 1 2 3 4; isr 1 2 3; isr 2 3");
+        assertThat(cluster.partition().leader()).isEqualTo(2);
+        assertThat(cluster.partition().elr()).isEmpty();
+    }
+
+    @Test
+    void aSingleNodeThatLosesItsLogLeadsInANewEpoch() {
+        cluster = TestCluster.of(1).withTopic("t", 1, 1);
+        PartitionChange change =
+                new PartitionChange(cluster.partition(), cluster.state().brokers(), new ReplicationPolicy(1, false));
+        change.failed(1, Failure.LOST);
+        assertThat(change.result()).returns(1, PartitionImage::leader).returns(1, PartitionImage::leaderEpoch);
+        assertThat(change.lossy()).isTrue();
+        assertThat(change.lostOnlyLog()).isTrue();
+    }
 }

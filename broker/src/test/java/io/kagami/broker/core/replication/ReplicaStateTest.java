@@ -5,9 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.broker.core.cluster.ReplicationChange.IsrChange;
 import io.kagami.broker.core.cluster.TestCluster;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochRaised;
+import io.kagami.broker.core.cluster.TopicRecord.LeaderEpochsRaised;
+import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ReplicaStateTest {
     private static final long LAG_MAX_MS = 1_000;
@@ -154,5 +160,132 @@ class ReplicaStateTest {
         assertThat(isrChange()).isEmpty();
         fetch(3, 4);
         assertThat(isrChange().orElseThrow().members()).containsOnlyKeys(1, 2, 3);
+    }
+
+    private FollowerFetch servingFetch(long offset) {
+        return new FollowerFetch(2, cluster.epoch(2), 0, offset, followerStartOffset, true);
+    }
+
+    @Test
+    void anAcknowledgementFromBeforeATruncationCommitsNoLaterRecords() {
+        leader.appended(10, 10);
+        fetch(2, 10);
+        fetch(3, 10);
+        leader.replaced(0, 4, 4);
+        cluster.apply(new LeaderEpochsRaised(List.of(new LeaderEpochRaised(PARTITION.topicId(), 0, 1))));
+        follow();
+        leader.appended(8, 8);
+        assertThat(leader.watermarks().high()).isEqualTo(4);
+        fetch(2, 8);
+        assertThat(leader.apart(true)).containsExactly(3);
+        fetch(3, 8);
+        assertThat(leader.watermarks().high()).isEqualTo(8);
+    }
+
+    @Test
+    void aFollowerTakesItsLeadersWatermarkWhichIsOutdatedOnceItIsElected() {
+        ReplicaState follower = new ReplicaState(PARTITION, 2, Watermarks.ZERO, 0, 0);
+        follower.follow(cluster.partition(), 2, nowMs);
+        follower.appended(5, 5);
+        follower.onLeaderWatermark(3);
+        assertThat(follower.leads()).isFalse();
+        assertThat(follower.watermarks().high()).isEqualTo(3);
+        cluster.fence(1);
+        follower.follow(cluster.partition(), 2, nowMs);
+        assertThat(follower.watermarksAreCurrent()).isFalse();
+    }
+
+    @Test
+    void aLeaderThatIsTheWholeIsrCommitsAtOnce() {
+        cluster.changeIsr(1);
+        leader.follow(cluster.partition(), 1, nowMs);
+        leader.appended(3, 3);
+        assertThat(leader.watermarks().high()).isEqualTo(3);
+        assertThat(leader.apart(true)).isEmpty();
+        assertThat(leader.apart(false)).containsExactly(2, 3);
+    }
+
+    @Test
+    void aProposalLastsUntilThePartitionChanges() {
+        cluster.changeIsr(1, 2);
+        follow();
+        fetch(2, 0);
+        fetch(3, 0);
+        IsrChange expansion = isrChange().orElseThrow();
+        follow();
+        assertThat(leader.isIdle()).isFalse();
+        cluster.apply(cluster.byLeader(expansion));
+        follow();
+        assertThat(leader.isIdle()).isTrue();
+    }
+
+    @Test
+    void aRepairRaisesTheLastStableOffsetOnlyInACommittedLog() {
+        leader.appended(6, 2);
+        fetch(2, 6);
+        fetch(3, 6);
+        leader.repaired(4);
+        assertThat(leader.watermarks()).isEqualTo(new Watermarks(6, 4));
+        leader.appended(7, 4);
+        leader.repaired(7);
+        assertThat(leader.watermarks()).isEqualTo(new Watermarks(6, 4));
+    }
+
+    @Test
+    void aFetchIsRepeatedOnlyIfItsPredecessorWasSentRecords() {
+        leader.appended(5, 5);
+        fetch(2, 3);
+        assertThat(leader.isRepeated(servingFetch(3))).isTrue();
+        assertThat(leader.isRepeated(servingFetch(4))).isFalse();
+        fetch(2, 5);
+        assertThat(leader.isRepeated(servingFetch(5))).isFalse();
+    }
+
+    @Test
+    void aFollowerServesTheOffsetsOfItsRecentFetch() {
+        leader.appended(9, 9);
+        nowMs = 500;
+        followerStartOffset = 2;
+        leader.onFetch(servingFetch(4), nowMs);
+        fetch(3, 4);
+        assertThat(LongStream.range(0, 9).filter(offset -> leader.followerServes(2, offset, 600, 100)))
+                .containsExactly(2L, 3L, 4L);
+        assertThat(leader.followerServes(2, 3, 601, 100)).isFalse();
+        assertThat(leader.followerServes(3, 3, 500, 100)).isFalse();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"append", "truncation", "fetch"})
+    void theRequestsOfAParkedFollowerCountUntilSomethingChanges(String change) {
+        fetch(2, 0);
+        assertThat(leader.park(servingFetch(0), () -> nowMs))
+                .as("not its last fetch")
+                .isFalse();
+        leader.onFetch(servingFetch(0), nowMs);
+        assertThat(leader.park(servingFetch(0), () -> nowMs)).isTrue();
+        nowMs = 5_000;
+        assertThat(leader.followerServes(2, 0, nowMs, 0)).isTrue();
+        nowMs = 6_000;
+        switch (change) {
+            case "append" -> leader.appended(1, 1);
+            case "truncation" -> leader.replaced(0, 0, 0);
+            default -> leader.onFetch(servingFetch(0), nowMs);
+        }
+        nowMs += LAG_MAX_MS;
+        assertThat(leader.followerServes(2, 0, nowMs, LAG_MAX_MS)).isTrue();
+        assertThat(leader.followerServes(2, 0, nowMs, LAG_MAX_MS - 1)).isFalse();
+        assertThat(isrChange().orElseThrow().members()).containsOnlyKeys(1, 2);
+    }
+
+    @Test
+    void aDeletionWaitsForTheFollowersThatRunOrCouldBeElected() {
+        followerStartOffset = 3;
+        fetch(3, 0);
+        followerStartOffset = 7;
+        fetch(2, 0);
+        assertThat(leader.lowestFollowerStart(cluster.state().brokers())).isEqualTo(3);
+        cluster.fence(3, 2);
+        follow();
+        assertThat(leader.lowestFollowerStart(cluster.state().brokers())).isEqualTo(7);
     }
 }

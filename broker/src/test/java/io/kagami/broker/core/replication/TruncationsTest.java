@@ -12,6 +12,7 @@ import io.kagami.log.disk.FileDisk;
 import java.nio.file.Path;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.record.internal.MemoryRecords;
@@ -77,6 +78,31 @@ class TruncationsTest {
             String name, String epochs, long offset, int lastEpoch, long expected) {
         assertThat(Truncations.offsetIn(log(epochs), new Truncation(offset, lastEpoch)))
                 .as(name)
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "3 3 5 5, 14, 5, ,",
+        "3 3 5 5, 12, 3, ,",
+        "3 3 5 5, 13, 3, 3, 12",
+        "3 3 5 5, 11, 4, 3, 12",
+        "3 3, 11, 9, 3, 12",
+        "0 0, 13, 0, 0, 12",
+        "0 0, 11, 1, 0, 12",
+        "3 3, 99, -1, ,",
+        "'', 11, 2, 2, 10"
+    })
+    void aLeaderNamesTheEndOfTheLastEpochThatAFollowerCanShare(
+            String epochs, long fetchOffset, int lastEpoch, Integer epoch, Long endOffset) {
+        assertThat(Divergence.find(log(epochs), fetchOffset, lastEpoch))
+                .isEqualTo(Optional.ofNullable(epoch).map(known -> new LogView.EpochEnd(known, endOffset)));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"3, 11, 11", "3, 13, 12", "4, 14, 12"})
+    void aFollowerTruncatesWhereThatEpochEndsFirst(int epoch, long leaderEnd, long expected) {
+        assertThat(Divergence.truncationOffset(log("3 3 5 5"), new LogView.EpochEnd(epoch, leaderEnd)))
                 .isEqualTo(expected);
     }
 }
