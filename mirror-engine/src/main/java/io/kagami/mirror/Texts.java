@@ -1,17 +1,14 @@
 package io.kagami.mirror;
 
+import io.kagami.protocol.Printable;
 import java.util.Collection;
 import java.util.List;
-import java.util.StringJoiner;
 import java.util.function.Function;
 
 /** Fragments that the messages of several packages share. */
 public final class Texts {
     private static final int ITEMS_MAX = 5;
     private static final int NAMES_MAX = 20;
-
-    /** A list ends with the item that reaches this length. */
-    private static final int CHARACTERS_MAX = 3_000;
 
     private Texts() {}
 
@@ -22,25 +19,11 @@ public final class Texts {
 
     /** The first five items, and the number of the others. */
     public static String some(List<String> items) {
-        return list(items, Function.identity(), ITEMS_MAX);
+        return Printable.list(items, Function.identity(), ITEMS_MAX);
     }
 
     /** At most twenty items, and the number of the others. */
     public static <T> String named(Collection<T> items, Function<T, String> text) {
-        return list(items, text, NAMES_MAX);
-    }
-
-    /** The first items, and the number of the others. */
-    public static <T> String list(Collection<T> items, Function<T, String> text, int limit) {
-        StringJoiner list = new StringJoiner(", ");
-        int shown = 0;
-        for (T item : items) {
-            if (shown == limit || list.length() >= CHARACTERS_MAX) {
-                return list + " and " + (items.size() - shown) + " more";
-            }
-            list.add(text.apply(item));
-            shown++;
-        }
-        return list.toString();
+        return Printable.list(items, text, NAMES_MAX);
     }
 }

@@ -3,7 +3,10 @@ package io.kagami.protocol;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.Collection;
 import java.util.HexFormat;
+import java.util.StringJoiner;
+import java.util.function.Function;
 
 /** Names that clients choose, made harmless for a log line or a terminal. */
 public final class Printable {
@@ -11,6 +14,9 @@ public final class Printable {
     private static final int TEXT_CHARACTERS_MAX = 8_000;
 
     private static final int DIGEST_DIGITS = 32;
+
+    /** A list ends with the item that reaches this length. */
+    private static final int LIST_CHARACTERS_MAX = 3_000;
 
     private Printable() {}
 
@@ -75,5 +81,19 @@ public final class Printable {
             }
         }
         return out.toString();
+    }
+
+    /** The first items, and the number of the others. */
+    public static <T> String list(Collection<T> items, Function<T, String> text, int limit) {
+        StringJoiner list = new StringJoiner(", ");
+        int shown = 0;
+        for (T item : items) {
+            if (shown == limit || list.length() >= LIST_CHARACTERS_MAX) {
+                return list + " and " + (items.size() - shown) + " more";
+            }
+            list.add(text.apply(item));
+            shown++;
+        }
+        return list.toString();
     }
 }

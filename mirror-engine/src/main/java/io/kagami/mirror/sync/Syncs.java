@@ -407,9 +407,8 @@ public final class Syncs {
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */
     public List<Notice> differences(String topic) {
         List<Notice> differences = new ArrayList<>(configSync.differences(topic));
-        Stream.concat(groupDifferences(List.of(topic)), groupSync.differences(topic).stream())
-                .distinct()
-                .forEach(differences::add);
+        groupDifferences(List.of(topic)).forEach(differences::add);
+        groupSync.outdated(topic).ifPresent(differences::add);
         differences.addAll(clamp.differences(topic));
         differences.addAll(groupsAtStop.differences(topic));
         differences.addAll(acls.differences());

@@ -31,18 +31,25 @@ public final class Statuses {
 
     private static PartitionStatus of(
             String topic, PartitionState state, long end, long caughtUpAtMs, long openTransaction) {
+        return of(topic, state, new Position(0, end, end, 0, 0, 0), caughtUpAtMs, openTransaction, null);
+    }
+
+    /** @param log null if it is offline */
+    public static PartitionStatus of(
+            String topic, PartitionState state, Position log, long caughtUpAtMs, long openTransaction, String note) {
+        long end = log == null ? -1 : log.highWatermark();
         return new PartitionStatus(
                 id(topic),
                 state,
                 state,
                 1,
                 Desired.MIRRORING,
-                false,
-                Optional.of(new Position(0, end, end, 0, 0, 0)),
+                state != null && state.phase() == Phase.STOPPED,
+                Optional.ofNullable(log),
                 openTransaction,
                 new FetchStatus(0, new SourceEnd(end, -1), end, -1, caughtUpAtMs, 0, true, -1, null),
                 Optional.empty(),
-                null,
+                note,
                 List.of());
     }
 }

@@ -81,8 +81,10 @@ public enum StatusCode {
     CUT_AVAILABLE(
             "the mirror has a consistent cut, which is {age} old; without --consistent, transactions can be torn or repeated"),
     CUT_FORECAST(
-            "the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped;"
+            "the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped<, of which {lostCommits} would not be computed again>;"
                     + " {offsets} offsets ({bytes} bytes) with {plainRecords} plain records would be truncated< (salvage={salvage})>"),
+    CUT_LOSES(
+            "no application computes these again: {plainRecords} truncated plain records, and up to {lostCommits} dropped transactions without input offsets, counted per partition"),
     CUT_COUNTED(
             "for transaction version 1, the cut assumes that the source wrote no late duplicate marker and had no stale leader"),
     CUT_REACHED("the failover has reached the consistent cut, which was {age} old"),
@@ -607,7 +609,7 @@ public enum StatusCode {
     STOP_AWAITS_LEADERS("the failover waits until all partitions of these topics have a leader: {names}"),
     STOP_BLOCKED("the failover would not finish now: {reason}"),
     STOP_INCLUDES_UNALIGNED(
-            "these topics are not aligned with the source, but their logs have the cut, and the others need them: {names}"),
+            "these topics are not aligned with the source, so they may have records that it has lost: {names}"),
     STOP_MISSED_TOPICS(
             "these topics joined the mirror during the failover and are still read-only, so repeat it for them: {names}"),
     RECORDS_LEFT_OUT("{text}"),

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.start.LeftOut;
 import io.kagami.mirror.core.stop.Receipt;
 import io.kagami.mirror.core.stop.Receipt.PartitionReceipt;
+import io.kagami.protocol.status.Consequence;
 import java.util.List;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
@@ -62,6 +63,38 @@ class LedgerJsonTest {
                 0);
         String written = LedgerJson.write(receipt);
         assertThat(written).containsOnlyOnce("leftOut");
+        assertThat(LedgerJson.readReceipt(written)).isEqualTo(receipt);
+    }
+
+    @Test
+    void aReceiptKeepsItsCodesAndItsTruncation() {
+        PartitionReceipt row = new PartitionReceipt(
+                        0, 3, 10, 11, 12, 13, 14, 3, 300, 15, true, List.of(), null, LeftOut.NONE)
+                .with(null, new Receipt.Truncated(2, true));
+        Receipt receipt = new Receipt(
+                "m",
+                "t",
+                Uuid.ONE_UUID,
+                7,
+                "s",
+                5,
+                false,
+                false,
+                List.of(row),
+                List.of(),
+                List.of("text"),
+                0,
+                null,
+                false,
+                null,
+                false,
+                List.of("SHARE_GROUPS"),
+                List.of(new Receipt.Difference("SHARE_GROUPS", Consequence.SKIPS)));
+        String written = LedgerJson.write(receipt);
+        assertThat(written)
+                .contains(
+                        "\"truncated\":{\"offsets\":2,\"salvaged\":true}",
+                        "\"differenceCodes\":[{\"code\":\"SHARE_GROUPS\",\"consequence\":\"SKIPS\"}]");
         assertThat(LedgerJson.readReceipt(written)).isEqualTo(receipt);
     }
 }

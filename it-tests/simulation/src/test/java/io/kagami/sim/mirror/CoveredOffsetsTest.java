@@ -246,7 +246,9 @@ class CoveredOffsetsTest {
             assertThat(warnings(Permit.DRY_RUN)).contains(StatusCode.GROUPS_NOT_COVERED.name());
             Receipt receipt = failOver("all");
             assertThat(receipt.groups()).extracting(GroupReceipt::offset).containsExactly(25L, 5L, 15L, 7L, 2L);
-            assertNamed(receipt, StatusCode.GROUPS_NOT_COVERED, "new");
+            assertThat(receipt.differences())
+                    .contains(StatusCode.GROUPS_NOT_COVERED.of("new").text());
+            assertThat(receipt.maySkip()).containsExactly("GROUPS_SKIPPED", "GROUPS_AHEAD", "GROUPS_NOT_COVERED");
         });
     }
 

@@ -19,8 +19,8 @@ import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.protocol.MirrorOperation.State;
 import io.kagami.protocol.PrivateApi;
-import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Operator.CliResult;
+import io.kagami.sim.world.Drive;
 import io.kagami.sim.world.Node;
 import java.util.List;
 import java.util.Map;
@@ -234,14 +234,20 @@ class OperationTest {
     }
 
     @Test
-    void aTopicThatHasNoStateYetNeedsForce() {
+    void anEmptyTopicThatHasNoStateYetNeedsNoForceAndGetsItsGap() {
         mirroring(1, world -> {
             world.source.produce(world.source.create("new", 1).partitions.get(0));
-            coordinator(world).data().under("__mirror_state").hang(call -> true);
+            Drive states = coordinator(world).data().under("__mirror_state");
+            states.hang(call -> true);
             ok(world.operator.start("new"));
-            assertThat(world.operator.stop("new").topics().get(0).causes())
-                    .containsExactly(StatusCode.STOP_OF_UNALIGNED.of("0 (NONE)"));
-            assertThat(world.topic("new").desired()).isEqualTo(Desired.MIRRORING);
+            world.source.stopAll();
+            ok(world.operator.stop("new", Permit.DRY_RUN));
+            assertThat(world.state("new", 0)).isNull();
+
+            states.repair();
+            ok(world.operator.stopWithGap("new", 50L));
+            assertThat(world.writable("new", 0)).isTrue();
+            assertThat(world.log("new", 0).end()).isEqualTo(50);
         });
     }
 

@@ -337,6 +337,8 @@ class ShareGroupsTest {
         assertThat(Stops.receipt(world, topic).differences())
                 .filteredOn(StatusCode.SHARE_GROUPS.of("q").text()::equals)
                 .hasSize(named ? 1 : 0);
+        assertThat(Stops.receipt(world, topic).maySkip().contains(StatusCode.SHARE_GROUPS.name()))
+                .isEqualTo(named);
     }
 
     @ParameterizedTest

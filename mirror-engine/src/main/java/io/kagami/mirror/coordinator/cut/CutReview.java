@@ -7,6 +7,8 @@ import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
@@ -16,9 +18,14 @@ import java.util.function.ToLongFunction;
  * @param counted see {@link ProvenCut#counted}
  */
 public record CutReview(
-        Notice refusal, long ageMs, boolean counted, Map<String, List<CutPlan>> plans, List<Notice> warnings) {
+        Notice refusal,
+        long ageMs,
+        boolean counted,
+        Map<String, List<CutPlan>> plans,
+        List<Notice> warnings,
+        Set<Long> producersWithOffsets) {
     static CutReview refused(Notice refusal) {
-        return new CutReview(refusal, -1, false, Map.of(), List.of());
+        return new CutReview(refusal, -1, false, Map.of(), List.of(), Set.of());
     }
 
     private long sum(String topic, ToLongFunction<CutPlan> figure) {
@@ -39,6 +46,24 @@ public record CutReview(
                         sum(topic, CutPlan::offsets),
                         sum(topic, CutPlan::bytes),
                         sum(topic, CutPlan::plainRecords))
-                .with("ageMs", ageMs);
+                .with("ageMs", ageMs)
+                .with("lostCommits", sum(topic, this::lostCommits));
+    }
+
+    private long lostCommits(CutPlan plan) {
+        return plan.lostCommits(producersWithOffsets);
+    }
+
+    /** Present if the failover drops copied records that no application computes again. */
+    public Optional<Notice> loss() {
+        long commits = plans.keySet().stream()
+                .mapToLong(topic -> sum(topic, this::lostCommits))
+                .sum();
+        long plainRecords = plans.keySet().stream()
+                .mapToLong(topic -> sum(topic, CutPlan::plainRecords))
+                .sum();
+        return commits + plainRecords == 0
+                ? Optional.empty()
+                : Optional.of(StatusCode.CUT_LOSES.of(plainRecords, commits));
     }
 }

@@ -120,7 +120,8 @@ record CutReviewer(
                                     stored.ageMs(),
                                     stored.header().orElseThrow().counted(),
                                     plans,
-                                    warnings(topics, groups)));
+                                    warnings(topics, groups),
+                                    stored.producersWithOffsets()));
                 });
     }
 

@@ -54,6 +54,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /** One check of whether a mirror is ready for a failover. An error is a reason why it is not. Used on the mirror's loop only. */
@@ -246,18 +247,21 @@ public final class ReadinessCheck {
 
     /** Adds the refusals that no other finding explains, and the risks. The findings about states and replicas name the stalls. */
     private void checkFailover(StatusSnapshot statuses, Assessor.Forecast forecast) {
-        boolean lacksCut = findings.stream().anyMatch(found -> found.notice().is(StatusCode.CUT_ABSENT));
+        Set<String> reported =
+                findings.stream().map(found -> found.notice().code()).collect(Collectors.toSet());
         Findings obstacles = new Findings();
         forecast.assessment().refusals().forEach((topic, refusal) -> {
             boolean named = (refusal.is(StatusCode.STOP_OF_UNKNOWN) || refusal.is(StatusCode.STOP_OF_UNALIGNED))
                     ? statuses.of(topic).stream().anyMatch(part -> part.reportedPhase() != Phase.MIRRORING)
-                    : lacksCut && refusal.is(StatusCode.CUT_UNPROVEN);
+                    : reported.contains(StatusCode.CUT_ABSENT.name()) && refusal.is(StatusCode.CUT_UNPROVEN);
             if (!named) {
                 obstacles.add(refusal, topic);
             }
         });
         findings.addAll(obstacles.as(Severity.ERROR, FindingKind.STATE));
+        // The first offset of a new group is covered only by the next round, which is ordinary lag.
         forecast.warnings().stream()
+                .filter(notice -> !notice.is(StatusCode.GROUPS_NOT_COVERED) && !reported.contains(notice.code()))
                 .filter(notice ->
                         Consequence.of(notice) == Consequence.LOSES || Consequence.of(notice) == Consequence.SKIPS)
                 .forEach(notice -> add(Severity.WARNING, FindingKind.GROUP_OFFSETS, notice));
@@ -365,7 +369,9 @@ public final class ReadinessCheck {
             Notice old = StatusCode.CUT_OLD.of(cut.age()).with("ageMs", cut.ageMs());
             add(severity, FindingKind.CUT, cut.explain(old));
         } else {
-            cut.remarks().forEach(remark -> add(cut.isProven() ? Severity.WARNING : severity, FindingKind.CUT, remark));
+            cut.remarks().stream()
+                    .filter(remark -> !(isPartial() && remark.is(StatusCode.CUT_OMITS_TOPICS)))
+                    .forEach(remark -> add(cut.isProven() ? Severity.WARNING : severity, FindingKind.CUT, remark));
         }
     }
 

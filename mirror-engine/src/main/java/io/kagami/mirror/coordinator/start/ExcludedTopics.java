@@ -8,6 +8,7 @@ import io.kagami.mirror.core.Desired;
 import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -91,7 +92,7 @@ final class ExcludedTopics {
         Map<String, String> paused = excluded(topic -> topic.role().isPaused());
         if (!paused.isEmpty()) {
             notes.add(StatusCode.TOPICS_EXCLUDED.of(
-                    Texts.list(paused.keySet(), topic -> topic + " (" + paused.get(topic) + ")", NAMED_MAX)));
+                    Printable.list(paused.keySet(), topic -> topic + " (" + paused.get(topic) + ")", NAMED_MAX)));
         }
         List<String> vendors = mirror.cluster().topicsOf(mirror.name()).stream()
                 .filter(topic -> topic.role().isFetched() && isVendorTopic(mirror.config(), topic.name()))

@@ -1,6 +1,6 @@
 package io.kagami.mirror.coordinator.start;
 
-import io.kagami.mirror.Texts;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -73,10 +73,10 @@ final class UnmirroredTopics {
     List<Notice> notes() {
         List<Notice> notes = new ArrayList<>();
         if (!occupied.isEmpty()) {
-            notes.add(StatusCode.TOPIC_NAMES_TAKEN.of(Texts.list(occupied, topic -> topic, NAMED_MAX)));
+            notes.add(StatusCode.TOPIC_NAMES_TAKEN.of(Printable.list(occupied, topic -> topic, NAMED_MAX)));
         }
         if (!failed.isEmpty()) {
-            notes.add(StatusCode.TOPICS_NOT_MIRRORED.of(Texts.list(
+            notes.add(StatusCode.TOPICS_NOT_MIRRORED.of(Printable.list(
                     failed.keySet(), topic -> topic + " (" + failed.get(topic).text() + ")", NAMED_MAX)));
         }
         return notes;

@@ -211,7 +211,9 @@ public final class Assessor {
         for (Notice notice : syncs.differences(topic.name())) {
             if (!notice.is(StatusCode.OFFSETS_OUTDATED) && !notice.is(StatusCode.OFFSETS_NOT_SYNCED)) {
                 differences.add(notice);
-            } else if (!atCut && syncAgeMs(topic.name()) < 0) {
+            } else if (!atCut
+                    && syncAgeMs(topic.name()) < 0
+                    && syncs.groupsOf(List.of(topic.name())).isEmpty()) {
                 // A group whose offsets were never synced starts where its auto.offset.reset says.
                 differences.add(Consequence.SKIPS.mark(notice));
             } else if (!atCut && !sourceSilent) {

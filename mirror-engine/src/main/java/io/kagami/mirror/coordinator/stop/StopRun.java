@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.stop;
 
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.cut.CutReview;
 import io.kagami.mirror.coordinator.forward.Switchovers;
 import io.kagami.mirror.coordinator.operation.Operation;
 import io.kagami.mirror.coordinator.operation.Runner;
@@ -35,9 +36,12 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Runs the steps of one {@link StopState}, for a failover, a drain or the dry run of either. Used on the mirror's loop only. */
 final class StopRun implements Steps<StopState> {
+    private static final Logger LOG = LoggerFactory.getLogger(StopRun.class);
     private static final long READMIT_MS = 100;
 
     /** What all stops of a mirror use. */
@@ -133,6 +137,11 @@ final class StopRun implements Steps<StopState> {
 
     @Override
     public Optional<StopState> onFailure(StopState state, Throwable failure) {
+        LOG.atWarn()
+                .addKeyValue("mirror", mirror.name())
+                .addKeyValue("step", state.step())
+                .setCause(failure)
+                .log("A stop command has failed");
         operation.fail(failure);
         return Optional.of(state.ended());
     }
@@ -211,7 +220,11 @@ final class StopRun implements Steps<StopState> {
                                         assessor.cuts().offsetLimit(assessment.admitted()),
                                         assessor::syncAgeMs));
         return chosen.thenCompose(done -> assessor.gaps().store(assessment.gaps()))
-                .thenCompose(stored -> record(assessment.names()));
+                .thenCompose(stored -> record(assessment.names()))
+                .thenRun(() -> Optional.ofNullable(assessment.cut())
+                        .filter(cut -> stopped.containsAll(assessment.names()))
+                        .flatMap(CutReview::loss)
+                        .ifPresent(operation::warn));
     }
 
     /** Completes when the metadata has the stop. */

@@ -3,11 +3,17 @@ package io.kagami.mirror.core.cut;
 import io.kagami.log.core.BatchHeader;
 import io.kagami.log.core.ControlRecord;
 import java.nio.ByteBuffer;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 
 /** Finds the {@link CutPlan} in the batches from a cut's end offset on. */
 public final class TailScan implements HeaderReader {
+    /** Bounds the size of a plan. The commits of further producers count as lost. */
+    private static final int PRODUCERS_MAX = 256;
+
+    private final Map<Long, Long> producers = new HashMap<>();
     private final Set<Long> kept;
     /** The producers with records whose marker has not been read yet. */
     private final Set<Long> open;
@@ -46,6 +52,9 @@ public final class TailScan implements HeaderReader {
         boolean hasRecords = open.remove(piece.producerId());
         if (!kept.remove(piece.producerId()) && hasRecords && piece.committed()) {
             commits++;
+            if (producers.size() < PRODUCERS_MAX || producers.containsKey(piece.producerId())) {
+                producers.merge(piece.producerId(), 1L, Long::sum);
+            }
             discarded = discarded.withCommit(timestamp);
             truncationOffset = truncationOffset < 0 ? piece.markerOffset() : truncationOffset;
         }
@@ -60,6 +69,7 @@ public final class TailScan implements HeaderReader {
                 plainRecords,
                 commits,
                 bytes,
-                discarded);
+                discarded,
+                producers);
     }
 }

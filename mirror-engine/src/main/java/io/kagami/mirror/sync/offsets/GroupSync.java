@@ -267,11 +267,8 @@ public final class GroupSync {
         return unsynced.refused(topics);
     }
 
-    /** Why the topic's offsets may differ from the source's in ways that no comparison shows. */
-    public List<Notice> differences(String topic) {
-        List<Notice> notes = new ArrayList<>(unsynced(List.of(topic)));
-        notes.addAll(refused(List.of(topic)));
-        notes.addAll(repeats(List.of(topic)));
+    /** Present unless the last sync of the topic's offsets has succeeded. */
+    public Optional<Notice> outdated(String topic) {
         // A drain has synced the offsets, perhaps under an earlier coordinator.
         boolean drained = mirror.cluster()
                 .topic(topic)
@@ -280,10 +277,10 @@ public final class GroupSync {
         if (!drained
                 && !succeeded.getOrDefault(topic, false)
                 && !mirror.config().syncs().groups().isEmpty()) {
-            notes.add(
+            return Optional.of(
                     (succeeded.containsKey(topic) ? StatusCode.OFFSETS_OUTDATED : StatusCode.OFFSETS_NOT_SYNCED).of());
         }
-        return notes;
+        return Optional.empty();
     }
 
     public void retain(Set<String> topics) {

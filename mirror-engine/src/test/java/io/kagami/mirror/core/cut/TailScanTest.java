@@ -6,7 +6,10 @@ import static io.kagami.mirror.core.cut.Header.Kind.DATA;
 import static io.kagami.mirror.core.cut.Header.Kind.PLAIN;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 
 class TailScanTest {
@@ -26,7 +29,7 @@ class TailScanTest {
                         Header.of(13, 2, ABORT),
                         Header.of(14, 2, COMMIT),
                         Header.of(15, 3, DATA)))
-                .isEqualTo(new CutPlan(null, 0, -1, 0, 0, 0, 0, WriteTimes.NONE));
+                .isEqualTo(new CutPlan(null, 0, -1, 0, 0, 0, 0, WriteTimes.NONE, Map.of()));
     }
 
     @Test
@@ -38,7 +41,8 @@ class TailScanTest {
                         Header.of(13, -1, PLAIN),
                         Header.of(14, 3, DATA),
                         Header.of(15, 3, COMMIT)))
-                .isEqualTo(new CutPlan(null, 0, 11, 5, 1, 2, 5 * Header.BATCH_BYTES, new WriteTimes(0, 0, 0)));
+                .isEqualTo(new CutPlan(
+                        null, 0, 11, 5, 1, 2, 5 * Header.BATCH_BYTES, new WriteTimes(0, 0, 0), Map.of(2L, 1L, 3L, 1L)));
     }
 
     @Test
@@ -46,5 +50,18 @@ class TailScanTest {
         assertThat(plan(Header.of(10, 1, COMMIT), Header.of(11, 1, DATA), Header.of(12, 1, COMMIT))
                         .truncationOffset())
                 .isEqualTo(12);
+    }
+
+    @Test
+    void commitsAreLostUnlessTheirProducerIsKnownToCommitOffsets() {
+        List<Header> tail = new ArrayList<>();
+        for (int i = 0; i < 600; i++) {
+            tail.add(Header.of(10 + tail.size(), 1_000 + i % 300, DATA));
+            tail.add(Header.of(10 + tail.size(), 1_000 + i % 300, COMMIT));
+        }
+        CutPlan plan = plan(tail.toArray(Header[]::new));
+        assertThat(plan.producers()).hasSize(256);
+        assertThat(plan.lostCommits(Set.of())).isEqualTo(600);
+        assertThat(plan.lostCommits(Set.of(7L, 1_000L, 1_001L))).isEqualTo(596);
     }
 }

@@ -10,6 +10,7 @@ import io.kagami.mirror.core.cut.WriteTimes;
 import io.kagami.mirror.core.stop.FailoverChoice.Mode;
 import io.kagami.protocol.status.StoredFailover;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -53,8 +54,8 @@ class FailoverChoiceTest {
     @Test
     void theLimitIsOneMinuteAcrossAllPartitions() {
         List<CutPlan> plans = List.of(
-                new CutPlan(null, 0, 1, 9, 3, 1, 99, new WriteTimes(1_000, 1_000, 0)),
-                new CutPlan(null, 0, 1, 9, 4, 1, 99, new WriteTimes(90_000, 90_000, 0)));
+                new CutPlan(null, 0, 1, 9, 3, 1, 99, new WriteTimes(1_000, 1_000, 0), Map.of()),
+                new CutPlan(null, 0, 1, 9, 4, 1, 99, new WriteTimes(90_000, 90_000, 0), Map.of()));
         assertThat(FailoverChoice.needsFlag(plans, 60_000)).isEmpty();
         assertThat(FailoverChoice.needsFlag(plans, 60_001).orElseThrow().values())
                 .containsEntry("spanMs", "60001")

@@ -1,6 +1,5 @@
 package io.kagami.mirror.coordinator.stop.core;
 
-import io.kagami.mirror.coordinator.operation.TopicResults;
 import io.kagami.mirror.core.LastPosition;
 import io.kagami.mirror.core.align.CopyBack;
 import io.kagami.mirror.core.start.LeftOut;
@@ -13,6 +12,7 @@ import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.LocalPartitions.StopMarks;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.status.StopReport;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -29,6 +29,8 @@ import java.util.Optional;
  */
 public record ReceiptDraft(
         String mirror, String sourceClusterId, ReceiptGroups groups, List<Notice> differences, boolean withCodes) {
+    private static final int PARTITIONS_NAMED = 20;
+
     /**
      * @param copyBack what this stop had to restore of a handover, or null
      * @param gap null if none was stored
@@ -189,11 +191,13 @@ public record ReceiptDraft(
         if (rows.stream().anyMatch(row -> row.offsetGap() == null)) {
             return List.of(StatusCode.OFFSET_GAP_MISSED.of());
         }
-        return TopicResults.naming(
-                StatusCode.OFFSET_GAP_EXCEEDED,
-                rows.stream()
-                        .filter(row -> row.sourceEndOffset() > row.offsetGap().endOffset())
-                        .map(row -> String.valueOf(row.partition()))
-                        .toList());
+        List<Integer> exceeded = rows.stream()
+                .filter(row -> row.sourceEndOffset() > row.offsetGap().endOffset())
+                .map(PartitionReceipt::partition)
+                .toList();
+        return exceeded.isEmpty()
+                ? List.of()
+                : List.of(
+                        StatusCode.OFFSET_GAP_EXCEEDED.of(Printable.list(exceeded, String::valueOf, PARTITIONS_NAMED)));
     }
 }

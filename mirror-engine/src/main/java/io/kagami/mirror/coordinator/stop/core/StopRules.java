@@ -1,6 +1,5 @@
 package io.kagami.mirror.coordinator.stop.core;
 
-import io.kagami.mirror.Texts;
 import io.kagami.mirror.core.Lifecycle;
 import io.kagami.mirror.core.PartitionState;
 import io.kagami.mirror.core.Phase;
@@ -11,6 +10,7 @@ import io.kagami.mirror.core.role.Verdict;
 import io.kagami.mirror.ports.LocalCluster.LocalTopic;
 import io.kagami.mirror.ports.MirrorPartition;
 import io.kagami.mirror.status.PartitionStatus;
+import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Comparator;
@@ -27,6 +27,8 @@ import java.util.stream.Stream;
 
 /** What the statuses of a topic's partitions mean for its failover. */
 public final class StopRules {
+    private static final int NAMES_MAX = 5;
+
     private StopRules() {}
 
     /** Whether a partition is just being created or is changing its leader, so that a later status may admit the topic. */
@@ -106,7 +108,7 @@ public final class StopRules {
                 .filter(which)
                 .map(part -> part.id().partition() + " (" + reason.apply(part) + ")")
                 .toList();
-        return names.isEmpty() ? Optional.empty() : Optional.of(Texts.some(names));
+        return names.isEmpty() ? Optional.empty() : Optional.of(some(names));
     }
 
     /** The steps that a status shows: STOPPING is stored, the control records are appended, they are replicated, STOPPED is stored. */
@@ -129,10 +131,14 @@ public final class StopRules {
                         LinkedHashMap::new,
                         Collectors.mapping(part -> part.id().toString(), Collectors.toList())));
         List<String> reasons = byNote.entrySet().stream()
-                .map(each -> Texts.some(each.getValue()) + ": " + each.getKey())
+                .map(each -> some(each.getValue()) + ": " + each.getKey())
                 .toList();
         return reasons.isEmpty()
                 ? Optional.empty()
-                : Optional.of(StatusCode.STOP_PENDING.of().with("partitions", Texts.some(reasons)));
+                : Optional.of(StatusCode.STOP_PENDING.of().with("partitions", some(reasons)));
+    }
+
+    private static String some(List<String> names) {
+        return Printable.list(names, Function.identity(), NAMES_MAX);
     }
 }

@@ -16,7 +16,7 @@ public record StopState(Step step, long sinceMs, long polledAtMs, long inspected
     public static final long ELECTION_MS = 12_000;
 
     /** A dry run only waits for partitions that are being created. */
-    public static final long CREATION_MS = 1_000;
+    public static final long CREATION_MS = 2_000;
 
     /** After this time without progress, the command reports what is unfinished. */
     static final long IDLE_MS = 30_000;

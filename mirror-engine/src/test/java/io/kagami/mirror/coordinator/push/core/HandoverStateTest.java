@@ -6,6 +6,7 @@ import io.kagami.mirror.coordinator.Statuses;
 import io.kagami.mirror.coordinator.push.core.HandoverState.Step;
 import io.kagami.mirror.core.push.Push;
 import io.kagami.mirror.core.push.Push.Stage;
+import io.kagami.mirror.core.push.PushProgress;
 import io.kagami.mirror.ports.LocalPushes.PushedTopic;
 import io.kagami.mirror.status.PushStatus;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
@@ -16,6 +17,8 @@ import java.util.List;
 import java.util.Optional;
 import org.apache.kafka.common.Uuid;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HandoverStateTest {
     private static final long TIMEOUT_MS = 60_000;
@@ -80,6 +83,7 @@ class HandoverStateTest {
     @Test
     void aLogThatWasFinalForAnEarlierHandoverIsNotComplete() {
         observe(Stage.CLOSED, statuses(10, 10, INDEX - 1), 0, Step.OBSERVE);
+        assertThat(state.waitingFor()).isEqualTo(LAG);
     }
 
     @Test
@@ -122,5 +126,43 @@ class HandoverStateTest {
         state = state.afterFinishing(2, 0).afterFinishing(1, 59_000).afterFinishing(1, 118_000);
         assertThat(state.step()).isEqualTo(Step.FINISH);
         assertThat(state.afterFinishing(1, 119_000).step()).isEqualTo(Step.END);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "9, false, false",
+        "9, true, false",
+        "10, false, true",
+        "10, true, true",
+        "11, false, false",
+        "11, true, true"
+    })
+    void theTargetMayGrowAfterTheDecisionButNeverShrink(long end, boolean decided, boolean intact) {
+        assertThat(HandoverState.isIntact(10, end, decided)).isEqualTo(intact);
+    }
+
+    @Test
+    void theRefusalOfAnotherTopicRevertsTheHandover() {
+        assertThat(HandoverState.begin(topics(Stage.CLOSED), Optional.of(MEMBERS), TIMEOUT_MS, 0))
+                .extracting(HandoverState::step, HandoverState::causes)
+                .containsExactly(Step.REVERT, List.of(MEMBERS));
+    }
+
+    @Test
+    void aFailedPartitionCancelsTheHandover() {
+        Push push = topics(Stage.PUSHING).get(0).push().with(List.of(new PushProgress(null, null, 0, 0, 0, 1, LAG)));
+        assertThat(interruption(List.of(new PushedTopic("t", Uuid.ONE_UUID, push)), 0)
+                        .orElseThrow()
+                        .causes())
+                .containsExactly(StatusCode.HANDOVER_CANCELLED.of(), LAG.with(Notice.SUBJECTS, "partition 0 of t"));
+    }
+
+    @Test
+    void aPartitionThatIsNotPushingKeepsTheTopicsOpenUntilTheTimeout() {
+        MirrorPartitionDescription preparing = new MirrorPartitionDescription(
+                0, PushState.PREPARING.name(), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, null, null, null, List.of());
+        observe(Stage.PUSHING, List.of(new PushStatus(Statuses.id("t"), preparing, 0, 0, -1)), 1_000, Step.OBSERVE);
+        assertThat(interruption(topics(Stage.PUSHING), TIMEOUT_MS - 1)).isEmpty();
+        assertThat(interruption(topics(Stage.PUSHING), TIMEOUT_MS)).isPresent();
     }
 }

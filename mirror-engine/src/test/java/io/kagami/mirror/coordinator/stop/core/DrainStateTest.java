@@ -197,4 +197,46 @@ class DrainStateTest {
         assertStep(Step.RETRY);
         close(4_000);
     }
+
+    @Test
+    void aLargeMirrorGetsItsAllowanceAtEachDeadline() {
+        state = DrainState.begin(new DrainState.Times(0, LATE_MS, 1_000));
+        assertThat(state.isOverdue(LATE_MS + Drain.STILL_MS + 99)).isFalse();
+        assertThat(state.isOverdue(LATE_MS + Drain.STILL_MS + 100)).isTrue();
+        assertThat(state.isSwitchOverdue(Long.MAX_VALUE)).isFalse();
+        DrainState syncing = state.afterComparison(Map.of());
+        assertThat(syncing.isOverdue(LATE_MS + DrainState.GRACE_MS + 999)).isFalse();
+        assertThat(syncing.isOverdue(LATE_MS + DrainState.GRACE_MS + 1_000)).isTrue();
+        close(10);
+        assertThat(state.isSwitchOverdue(DrainState.PROOF_MS + 1_009)).isFalse();
+        assertThat(state.isSwitchOverdue(DrainState.PROOF_MS + 1_010)).isTrue();
+        state = state.abandoned();
+        assertStep(Step.END);
+    }
+
+    @Test
+    void aSuccessfulSyncClearsAnEarlierFailure() {
+        syncBoth(Map.of("b", List.of(DENIED)));
+        round(6_000, complete("a"), complete("b"));
+        sync(Map.of());
+        round(7_000, complete("a"), complete("b"));
+        assertStep(Step.END, "a", "b");
+    }
+
+    @Test
+    void anUnreadableEndAndATransactionAtOffsetZeroAreObstacles() {
+        Partition unread = new Partition(Statuses.mirroring("a", 10, -1, -1), new End(-1, "denied"), false);
+        round(0, new Topic("a", false, List.of(), List.of(unread)), topic(Statuses.mirroring("b", 10, -1, 0), 10));
+        assertWaits("a", StatusCode.DRAIN_END_UNKNOWN);
+        assertWaits("b", StatusCode.DRAIN_OPEN_TRANSACTION);
+    }
+
+    @Test
+    void aLagLastsOnAFullDisk() {
+        Partition full = new Partition(Statuses.mirroring("a", 9, -1, -1), new End(10, null), true);
+        assertThat(new Topic("a", false, List.of(), List.of(full)).lastingObstacles(Map.of()))
+                .extracting(Notice::code)
+                .containsExactly(StatusCode.DRAIN_DISK_FULL.name());
+        assertThat(forwarded("a", DENIED).lastingObstacles(Map.of())).containsExactly(DENIED);
+    }
 }
