@@ -675,4 +675,21 @@ class ScreensTest {
         shell.keyboard = question -> "y";
         assertThat(run(shell, "failover prod --topics all")).isZero();
     }
+
+    @Test
+    void aSelectionThatSplitsTheCutGetsNoPromptAndNoCommandThatIsRefusedAgain() {
+        shell.keyboard = question -> {
+            throw new AssertionError(question);
+        };
+        for (Notice cause : List.of(
+                StatusCode.CUT_NEEDS_TOPICS.of("payments"), StatusCode.CUT_WOULD_BE_SPENT.of("orders", "payments"))) {
+            shell.cluster.dryRun = CompletableFuture.completedFuture(new MirrorResponse(
+                    (short) 0, null, List.of(TopicResult.of("orders", Errors.INVALID_REQUEST, cause)), List.of()));
+            assertThat(run(shell, "failover prod --topics orders")).isOne();
+            assertFits(visible(shell));
+            assertThat(shell.out())
+                    .containsIgnoringWhitespaces(cause.text())
+                    .endsWith("--topics all --consistent --dry-run\n");
+        }
+    }
 }

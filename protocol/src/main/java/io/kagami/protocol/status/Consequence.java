@@ -62,6 +62,7 @@ public enum Consequence {
                     CUT_OMITS_TOPICS,
                     CUT_TOPICS_BEHIND,
                     CUT_TOPICS_TORN,
+                    CUT_WOULD_BE_SPENT,
                     OFFSET_GAP_MISSED,
                     OFFSET_GAP_EXCEEDED,
                     OFFSET_GAP_END_UNKNOWN,

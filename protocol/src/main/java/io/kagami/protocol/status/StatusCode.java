@@ -79,7 +79,7 @@ public enum StatusCode {
             "exactly-once results are not guaranteed through a failover, because no consistent cut is proven<: {reason}>"),
     CUT_OLD("the consistent cut is {age} old, so a failover to it would drop more than the accepted lag<: {reason}>"),
     CUT_AVAILABLE(
-            "the mirror has a consistent cut, which is {age} old; without --consistent, transactions can be torn or repeated"),
+            "the mirror has a consistent cut, which is {age} old; this failover can tear or repeat transactions, unlike one with --consistent"),
     CUT_FORECAST(
             "the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped<, of which {lostCommits} would not be computed again>;"
                     + " {offsets} offsets ({bytes} bytes) with {plainRecords} plain records would be truncated< (salvage={salvage})>"),

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.UnaryOperator;
 
-/** The screen for a consistent failover that was refused as a whole. The response repeats the cause for each topic. */
+/** The screen for a failover that was refused as a whole because of the cut. The response repeats the cause for each topic. */
 record CutRefusal(MirrorResponse response, Notice cause) {
     /** Empty if the cut has refused nothing, or if a topic has been stopped or would be. */
     static Optional<CutRefusal> of(MirrorResponse response) {
@@ -22,7 +22,7 @@ record CutRefusal(MirrorResponse response, Notice cause) {
         }
         return change.refused().stream()
                 .flatMap(topic -> topic.causes().stream())
-                .filter(cause -> cause.code().startsWith("CUT_") && !cause.is(StatusCode.CUT_WOULD_BE_SPENT))
+                .filter(cause -> cause.code().startsWith("CUT_"))
                 .findFirst()
                 .map(cause -> new CutRefusal(response, cause));
     }
@@ -32,8 +32,11 @@ record CutRefusal(MirrorResponse response, Notice cause) {
                 || (topic.loss() != null && !ChangeScreen.has(topic, StatusCode.ALREADY_STOPPED));
     }
 
-    /** @param failover the same command with other flags for its mode, each preceded by a space */
-    Answer answer(Screen screen, UnaryOperator<String> failover) {
+    /**
+     * @param failover the same command with other flags for its mode, each preceded by a space
+     * @param ofAll previews a consistent failover of all topics
+     */
+    Answer answer(Screen screen, UnaryOperator<String> failover, String ofAll) {
         Answer answer = new Answer(screen);
         new ChangeScreen(response).addChoice(answer);
         if (cause.is(StatusCode.CUT_DISCARDS_MUCH)) {
@@ -43,10 +46,17 @@ record CutRefusal(MirrorResponse response, Notice cause) {
                     .next("With the cut", failover.apply(" --consistent"));
             CutFacts.addBothCosts(answer, cause);
         } else {
-            answer.verdict("A consistent failover is not possible, so no topic is stopped.");
+            answer.verdict(
+                    cause.is(StatusCode.CUT_WOULD_BE_SPENT)
+                            ? "The failover would cost other topics their cut, so no topic is stopped."
+                            : "A consistent failover is not possible, so no topic is stopped.");
             answer.findings().add(null, cause);
         }
-        answer.orNext("Without the cut", failover.apply(" --covered-offsets"));
+        if (cause.is(StatusCode.CUT_WOULD_BE_SPENT) || cause.is(StatusCode.CUT_NEEDS_TOPICS)) {
+            answer.next(ofAll);
+        } else {
+            answer.orNext("Without the cut", failover.apply(" --covered-offsets"));
+        }
         List<TopicResult> others = response.topics().stream()
                 .filter(topic -> !topic.causes().contains(cause))
                 .toList();

@@ -31,9 +31,12 @@ abstract class StopAction extends OperationAction {
     }
 
     private Optional<Answer> refusedCut(MirrorResponse response) {
+        String ofAll = suggest(
+                "failover", List.of(mirror), " --topics all --consistent" + given("--offset-gap") + " --dry-run");
         String kept = given("--topics", "--exclude", "--force", "--offset-gap");
         return CutRefusal.of(response)
-                .map(refusal -> refusal.answer(screen, flags -> suggest("failover", List.of(mirror), kept + flags)));
+                .map(refusal ->
+                        refusal.answer(screen, flags -> suggest("failover", List.of(mirror), kept + flags), ofAll));
     }
 
     @Override
