@@ -7,7 +7,10 @@ import io.kagami.mirror.Ports;
 import io.kagami.mirror.coordinator.cut.core.ProvenCut;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
+import io.kagami.mirror.core.cut.TopicStanding;
+import io.kagami.mirror.core.cut.TopicStanding.Place;
 import io.kagami.mirror.core.group.GroupPosition;
+import io.kagami.mirror.core.role.TopicRole;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.loop.ManualLoop;
 import io.kagami.mirror.ports.LocalCluster;
@@ -84,6 +87,68 @@ class StoredCutTest {
         assertThat(successor.ageMs()).isEqualTo(700);
         assertThat(successor.partition(new MirrorPartition("m", "t", new Uuid(9, 9), 0)))
                 .isEmpty();
+    }
+
+    private LocalTopic local(String name, int partitions, Uuid sourceId) {
+        TopicRole role = new TopicRole.Mirrored("m", false, TopicRole.Refill.NONE, TopicRole.Trigger.NONE, Set.of());
+        locals.put(name, new LocalTopic(name, ID, partitions, role, sourceId, 1, -1, 0));
+        return locals.get(name);
+    }
+
+    /** The topic "u" has this standing, beside "t". */
+    private boolean replace(boolean whole, Place place, boolean transactional) {
+        List<PartitionCut> part = List.of(PartitionCut.EMPTY);
+        ProvenCut cut = new ProvenCut(
+                0,
+                false,
+                place == Place.OUTSIDE ? Map.of("t", part) : Map.of("t", part, "u", part),
+                List.of(),
+                Map.of("u", new TopicStanding(place, transactional)),
+                Set.of(7L));
+        CutScope scope = new CutScope(
+                List.of(SCOPE.topics().get(0), new CutScope.Topic("u", ID, 1, 0)),
+                new NewTopics(List.of(".*"), List.of("excluded"), Set.of("old")),
+                List.of("missed"));
+        return await(stored.replace(cut, scope, "", whole, () -> true));
+    }
+
+    @Test
+    void aSuccessorFindsWhatTheCutGuaranteesForEachTopic() {
+        replace(true, Place.BEHIND, false);
+        assertThat(loaded().standing(local("u", 1, ID))).isEqualTo(new TopicStanding(Place.BEHIND, false));
+        replace(false, Place.OUTSIDE, true);
+        assertThat(store.lastWritten).containsExactlyInAnyOrder("h", "t/u", "s/u");
+
+        for (StoredCut cut : List.of(stored, loaded())) {
+            assertThat(cut.standing(local("t", 1, ID))).isEqualTo(TopicStanding.PLAIN);
+            assertThat(cut.standing(local("u", 1, ID))).isEqualTo(new TopicStanding(Place.OUTSIDE, true));
+            assertThat(List.of(local("t", 2, ID), local("new", 1, ID)))
+                    .allMatch(topic -> cut.standing(topic).place() == Place.BEHIND);
+            assertThat(cut.partition(new MirrorPartition("m", "new", ID, 0))).contains(PartitionCut.EMPTY);
+            assertThat(List.of(
+                            local("u", 1, ID),
+                            local("old", 1, ID),
+                            local("excluded", 1, ID),
+                            local("pushed", 1, new Uuid(3, 4))))
+                    .allMatch(topic -> cut.partition(new MirrorPartition("m", topic.name(), ID, 0))
+                            .isEmpty());
+            assertThat(cut.missedTopics()).containsExactly("missed");
+            assertThat(cut.producersWithOffsets()).containsExactly(7L);
+        }
+    }
+
+    @Test
+    void duringAnUpgradeItHasOnlyTheEarlierRowsAndNoTopicThatIsBehind() {
+        upgraded = false;
+        assertThat(replace(true, Place.BEHIND, true)).isFalse();
+        assertThat(replace(true, Place.BEHIND, false)).isTrue();
+        assertThat(store.rows).containsOnlyKeys("h", "t/t");
+        assertThat(loaded().standing(local("t", 1, ID))).isEqualTo(TopicStanding.PLAIN);
+        assertThat(loaded().isNew(local("u", 1, ID))).isFalse();
+
+        upgraded = true;
+        replace(false, Place.BEHIND, false);
+        assertThat(store.rows).containsOnlyKeys("h", "t/t", "t/u", "s/u", "n", "p");
     }
 
     @Test

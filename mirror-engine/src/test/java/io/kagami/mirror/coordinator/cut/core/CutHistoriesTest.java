@@ -7,6 +7,8 @@ import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.Header.Kind;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.cut.TailScan;
+import io.kagami.mirror.core.cut.TopicStanding;
+import io.kagami.mirror.core.cut.TopicStanding.Place;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
@@ -17,7 +19,9 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -26,6 +30,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CutHistoriesTest {
     private static final int SEEDS = Integer.getInteger("kagami.cut.seeds", 30);
     private static final int ROUNDS = 40;
+
+    /** The topics of the last stage. */
+    private static final Set<String> NEW_TOPICS = Set.of(
+            Source.data(Source.STAGES, 0).topic(),
+            Source.changelog(Source.STAGES - 1, 0).topic());
+
+    private record Gap(PartitionName at, int startOffset, int endOffset) {}
 
     private static final class Run {
         private final long seed;
@@ -38,7 +49,14 @@ class CutHistoriesTest {
         /** By input partition, as the stored rows would have them. */
         private final Map<PartitionName, Long> offsets = new HashMap<>();
 
+        private final Set<String> halted = new TreeSet<>();
+        private final List<Gap> gaps = new ArrayList<>();
+
         private Follower follower;
+        private boolean purges;
+        /** How often a topic has come into the cut from outside. */
+        private int entries;
+
         private int failurePercent;
         private boolean compacts;
         private int round;
@@ -47,6 +65,10 @@ class CutHistoriesTest {
         private boolean continued;
 
         Run(long seed, int version2Percent, int requestSteps) {
+            this(seed, version2Percent, requestSteps, Source.STAGES);
+        }
+
+        Run(long seed, int version2Percent, int requestSteps, int stages) {
             this.seed = seed;
             this.random = new Random(new Random(seed).nextLong());
             this.source = new Source(random, version2Percent);
@@ -54,18 +76,57 @@ class CutHistoriesTest {
             source.logs.keySet().stream()
                     .filter(at -> !Follower.isOffsetsLog(at))
                     .forEach(at -> copied.put(at, 0));
+            source.stages = stages;
             source.run(random.nextInt(600));
             restart();
         }
 
         void restart() {
-            follower = new Follower(source, random, requestSteps);
+            follower =
+                    new Follower(source, random, requestSteps, source.stages < Source.STAGES ? NEW_TOPICS : Set.of());
             continued = false;
+            halted.clear();
+        }
+
+        void discover(int percent) {
+            copied.keySet().stream()
+                    .filter(at -> source.stages == Source.STAGES && !follower.has(at) && random.nextInt(100) < percent)
+                    .forEach(at -> follower.discover(at.topic()));
+        }
+
+        void resume() {
+            halted.forEach(topic -> follower.tracker.topics().onCopying(topic, Copying.ACTIVE));
+            halted.clear();
+        }
+
+        void changeATopic() {
+            List<String> topics = copied.keySet().stream()
+                    .filter(follower::has)
+                    .map(PartitionName::topic)
+                    .toList();
+            String topic = topics.get(random.nextInt(topics.size()));
+            Copying copying = List.of(Copying.values()).get(random.nextInt(Copying.values().length));
+            if (copying == Copying.ACTIVE) {
+                follower.rejoin(topic);
+            } else {
+                follower.tracker.topics().onCopying(topic, copying);
+                halted.add(topic);
+            }
         }
 
         private void copy() {
             copied.replaceAll((at, from) -> {
                 int end = source.logs.get(at).size();
+                if (halted.contains(at.topic()) || !follower.has(at)) {
+                    return from;
+                }
+                int consumed = source.committed.containsKey(at)
+                        ? (int) source.committed.get(at).offset()
+                        : 0;
+                if (purges && consumed > from && random.nextInt(8) == 0 && follower.purge(at, consumed)) {
+                    gaps.add(new Gap(at, from, consumed));
+                    return random.nextInt(consumed, end + 1);
+                }
                 if (compacts && at.topic().startsWith("changelog") && random.nextInt(30) == 0) {
                     source.compact(at, from);
                 }
@@ -98,6 +159,11 @@ class CutHistoriesTest {
                                     offsets.put(new PartitionName(group.topic(), partition), value.offset()));
                 });
                 continued = true;
+                entries += last == null
+                        ? 0
+                        : (int) cut.topics().keySet().stream()
+                                .filter(topic -> !isInside(new PartitionName(topic, 0)))
+                                .count();
                 last = cut;
                 cuts++;
             });
@@ -106,9 +172,22 @@ class CutHistoriesTest {
             }
         }
 
-        /** By offset, the values that are visible after a failover of what has been copied by now. */
+        private boolean isInside(PartitionName at) {
+            return last.standings()
+                            .getOrDefault(at.topic(), TopicStanding.PLAIN)
+                            .place()
+                    != Place.OUTSIDE;
+        }
+
+        /** By offset, the values that are visible after a failover of what has been copied by now. The records of a gap count as copied. */
         private NavigableMap<Long, Long> failOver(PartitionName at) {
-            PartitionCut cut = last.topics().get(at.topic()).get(at.partition());
+            List<PartitionCut> known = last.topics().getOrDefault(at.topic(), List.of());
+            PartitionCut cut = at.partition() < known.size() ? known.get(at.partition()) : PartitionCut.EMPTY;
+            assertThat(gaps)
+                    .as("seed %d: the gaps in the cut that their group has not passed", seed)
+                    .noneMatch(gap -> gap.at().equals(at)
+                            && cut.endOffset() > gap.startOffset()
+                            && offsets.getOrDefault(at, 0L) < gap.endOffset());
             List<Entry> log = source.logs.get(at).subList(0, copied.get(at)).stream()
                     .filter(entry -> !entry.compacted)
                     .toList();
@@ -152,37 +231,55 @@ class CutHistoriesTest {
 
         private void judge() {
             Map<PartitionName, NavigableMap<Long, Long>> logs = new HashMap<>();
-            copied.keySet().forEach(at -> logs.put(at, failOver(at)));
+            copied.keySet().forEach(at -> logs.put(at, isInside(at) ? failOver(at) : new TreeMap<>()));
             for (int stage = 0; stage < Source.STAGES; stage++) {
                 List<Long> consumed = new ArrayList<>();
                 List<Long> produced = new ArrayList<>();
+                boolean hasInput = isInside(Source.data(stage, 0));
+                boolean hasState = isInside(Source.changelog(stage, 0));
+                boolean hasOutput = isInside(Source.data(stage + 1, 0));
+                long total = 0;
                 for (int partition = 0; partition < Source.PARTITIONS; partition++) {
                     PartitionName input = Source.data(stage, partition);
                     Map<Long, Long> taken = logs.get(input).headMap(offsets.getOrDefault(input, 0L));
                     consumed.addAll(taken.values());
                     produced.addAll(logs.get(Source.data(stage + 1, partition)).values());
                     NavigableMap<Long, Long> counts = logs.get(Source.changelog(stage, partition));
-                    assertThat(counts.isEmpty() ? 0 : counts.lastEntry().getValue())
-                            .as("seed %d, round %d: the state for %s", seed, round, input)
-                            .isEqualTo(taken.size());
+                    long count = counts.isEmpty() ? 0 : counts.lastEntry().getValue();
+                    total += count;
+                    if (hasInput && hasState) {
+                        assertThat(count)
+                                .as("seed %d, round %d: the state for %s", seed, round, input)
+                                .isEqualTo(taken.size());
+                    }
                 }
-                assertThat(produced.stream().sorted().toList())
-                        .as("seed %d, round %d: the output of stage %d", seed, round, stage)
-                        .isEqualTo(consumed.stream().sorted().toList());
+                if (hasOutput && hasInput) {
+                    assertThat(produced.stream().sorted().toList())
+                            .as("seed %d, round %d: the output of stage %d", seed, round, stage)
+                            .isEqualTo(consumed.stream().sorted().toList());
+                } else if (hasOutput && hasState) {
+                    assertThat(produced)
+                            .as("seed %d, round %d: stage %d", seed, round, stage)
+                            .hasSize((int) total);
+                }
             }
         }
 
         /** Once the source is idle and the mirror has caught up, the cut has everything. */
-        void finish() {
+        void finish(int rounds) {
             source.drain();
             lags.clear();
             compacts = false;
-            for (int i = 0; i < 6; i++) {
+            purges = false;
+            for (int i = 0; i < rounds; i++) {
                 round();
                 failurePercent = 0;
             }
             assertThat(last).as("seed %d", seed).isNotNull();
             assertThat(last.atMs()).as("seed %d", seed).isEqualTo(round);
+            assertThat(last.standings().values())
+                    .as("seed %d", seed)
+                    .allMatch(standing -> standing.place() == Place.CURRENT);
             copied.forEach((at, end) -> assertThat(
                             last.topics().get(at.topic()).get(at.partition()).stableOffset())
                     .as("seed %d: %s", seed, at)
@@ -212,9 +309,46 @@ class CutHistoriesTest {
                 run.round();
             }
             cuts += run.cuts;
-            run.finish();
+            run.finish(6);
         }
         assertThat(cuts).isGreaterThan(SEEDS * ROUNDS / 4);
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {100, 50, 0})
+    void everyCutIsExactWhileTopicsJoinAndLeave(int version2Percent) {
+        int cuts = 0;
+        int entries = 0;
+        int gaps = 0;
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Run run = new Run(seed, version2Percent, new int[] {0, 2, 10, 30}[seed % 4], Source.STAGES - 1);
+            run.failurePercent = seed % 7 == 0 ? 20 : 0;
+            run.compacts = seed % 5 == 0;
+            run.purges = seed % 3 == 0;
+            run.copied.keySet().stream()
+                    .filter(at -> run.random.nextInt(5) == 0)
+                    .forEach(at -> run.lags.put(at, run.random.nextInt(30)));
+            int created = run.random.nextInt(ROUNDS / 2);
+            for (int i = 0; i < ROUNDS; i++) {
+                run.source.stages = i < created ? Source.STAGES - 1 : Source.STAGES;
+                run.discover(40);
+                if (run.random.nextInt(8) == 0) {
+                    run.changeATopic();
+                } else if (run.random.nextInt(4) == 0) {
+                    run.resume();
+                }
+                run.round();
+            }
+            cuts += run.cuts;
+            entries += run.entries;
+            gaps += run.gaps.size();
+            run.discover(100);
+            run.resume();
+            run.finish(20);
+        }
+        assertThat(cuts).isGreaterThan(SEEDS * ROUNDS / 2);
+        assertThat(entries).isGreaterThan(SEEDS / 2);
+        assertThat(gaps).isGreaterThan(SEEDS / 2);
     }
 
     /** Some markers are several rounds late, and hold back what follows them. */

@@ -4,6 +4,7 @@ import io.kagami.mirror.coordinator.cut.core.Source.Entry;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.LogScan;
+import io.kagami.mirror.core.cut.Piece;
 import io.kagami.mirror.core.cut.PieceScan;
 import io.kagami.mirror.core.group.GroupPosition;
 import io.kagami.mirror.ports.InternalRecords;
@@ -18,11 +19,17 @@ import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 
 /** Feeds one tracker in the order of a session, while the source goes on between any two requests. */
 final class Follower {
     private static final int BROKERS = 2;
+
+    private interface Receiver {
+        void accept(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending);
+    }
 
     final CutTracker tracker;
 
@@ -30,16 +37,31 @@ final class Follower {
     private final Random random;
     private final int requestSteps;
     private final Map<PartitionName, Long> piecesFrom = new HashMap<>();
+    /** By topic, the number of partitions that the tracker has. */
+    private final Map<String, Integer> joined = new TreeMap<>();
+    /** The end of a retention gap that the log's next scan finds. */
+    private final Map<PartitionName, Integer> gaps = new HashMap<>();
+    /** By log, the producers with an open piece. */
+    private final Map<PartitionName, Set<Long>> open = new HashMap<>();
+
+    private final Set<String> unprepared = new TreeSet<>();
     private final int[] statePositions;
     private final List<Notice> problems = new ArrayList<>();
 
-    /** @param requestSteps the most that the source does during one request, which is also the width of an anchor */
-    Follower(Source source, Random random, int requestSteps) {
+    /**
+     * @param requestSteps the most that the source does during one request, which is also the width of an anchor
+     * @param later the topics that join later
+     */
+    Follower(Source source, Random random, int requestSteps, Set<String> later) {
         this.source = source;
         this.random = random;
         this.requestSteps = requestSteps;
-        this.tracker = new CutTracker(List.copyOf(source.logs.keySet()), at -> false, group -> true);
-        for (PartitionName at : source.logs.keySet()) {
+        List<PartitionName> founding = source.logs.keySet().stream()
+                .filter(at -> !later.contains(at.topic()))
+                .toList();
+        this.tracker = new CutTracker(founding, later::contains, group -> true);
+        for (PartitionName at : founding) {
+            joined.put(at.topic(), Source.PARTITIONS);
             piecesFrom.put(at, source.lastStable(at));
             source.run(random.nextInt(2));
             if (isOffsetsLog(at)) {
@@ -50,12 +72,65 @@ final class Follower {
         statePositions = stateEnds();
         for (int stage = 0; stage < Source.STAGES; stage++) {
             request();
-            fetch(stage, true);
+            fetch(stage, tracker::onFetched);
         }
     }
 
     static boolean isOffsetsLog(PartitionName at) {
         return at.topic().equals(InternalRecords.OFFSETS_TOPIC);
+    }
+
+    boolean has(PartitionName at) {
+        return at.partition() < joined.getOrDefault(at.topic(), 0);
+    }
+
+    /** Adds the next partition of a new topic. */
+    void discover(String topic) {
+        int partitions = joined.merge(topic, 1, Integer::sum);
+        piecesFrom.put(new PartitionName(topic, partitions - 1), 0L);
+        if (partitions == 1) {
+            tracker.topics().addNew(topic, 1);
+        }
+        tracker.topics().grow(topic, partitions);
+    }
+
+    /** As after a stop and a start. */
+    void rejoin(String topic) {
+        tracker.topics().remove(topic);
+        tracker.topics().addOutside(topic, Source.PARTITIONS);
+        joined.put(topic, Source.PARTITIONS);
+    }
+
+    /** Returns false if the gap would precede the pieces. */
+    boolean purge(PartitionName at, int toOffset) {
+        return tracker.scannedOffset(at) >= piecesFrom.get(at) && gaps.putIfAbsent(at, toOffset) == null;
+    }
+
+    private void enter() {
+        TrackedTopics topics = tracker.topics();
+        for (String topic : List.copyOf(unprepared)) {
+            if (random.nextInt(3) > 0 && unprepared.remove(topic)) {
+                IntStream.range(0, Source.STAGES)
+                        .filter(stage -> Source.data(stage, 0).topic().equals(topic))
+                        .forEach(stage -> fetch(stage, topics::onFetched));
+                topics.onPrepared(topic);
+            }
+        }
+        joined.forEach((topic, partitions) -> {
+            if (!topic.equals(InternalRecords.OFFSETS_TOPIC)
+                    && partitions == Source.PARTITIONS
+                    && topics.canEnter(topic)) {
+                source.logs.keySet().stream()
+                        .filter(at -> at.topic().equals(topic))
+                        .forEach(at -> {
+                            piecesFrom.put(at, source.lastStable(at));
+                            open.remove(at);
+                            request();
+                        });
+                topics.enter(topic);
+                unprepared.add(topic);
+            }
+        });
     }
 
     private void request() {
@@ -66,17 +141,13 @@ final class Follower {
         return source.states.stream().mapToInt(List::size).toArray();
     }
 
-    private void fetch(int stage, boolean first) {
+    private void fetch(int stage, Receiver receiver) {
         String topic = Source.data(stage, 0).topic();
         Set<PartitionName> pending =
                 source.pending.stream().filter(at -> at.topic().equals(topic)).collect(Collectors.toSet());
         Map<PartitionName, GroupPosition> committed = new HashMap<>(source.committed);
         committed.keySet().removeIf(at -> !at.topic().equals(topic) || pending.contains(at));
-        if (first) {
-            tracker.onFetched(Source.group(stage), committed, pending);
-        } else {
-            tracker.onRefetched(Source.group(stage), committed, pending);
-        }
+        receiver.accept(Source.group(stage), committed, pending);
     }
 
     /**
@@ -87,6 +158,7 @@ final class Follower {
      */
     Optional<Notice> round(long nowMs, Runnable copy, Map<PartitionName, Integer> copied, int failurePercent) {
         if (random.nextInt(100) >= failurePercent) {
+            enter();
             tracker.onEnds(readEnds(nowMs)).ifPresent(problems::add);
         }
         request();
@@ -94,7 +166,7 @@ final class Follower {
         source.logs.forEach((at, log) -> {
             if (isOffsetsLog(at)) {
                 readOffsets(at, upTo((int) tracker.scannedOffset(at), log.size(), failurePercent));
-            } else {
+            } else if (has(at)) {
                 scan(at, copied.get(at));
             }
         });
@@ -116,7 +188,7 @@ final class Follower {
         for (int stage = 0; stage < Source.STAGES; stage++) {
             if (tracker.unfetchedGroups().contains(Source.group(stage))) {
                 request();
-                fetch(stage, false);
+                fetch(stage, tracker::onRefetched);
             }
         }
         return problems.stream().findFirst();
@@ -169,13 +241,25 @@ final class Follower {
 
     private void scan(PartitionName at, int toOffset) {
         long scanned = tracker.scannedOffset(at);
-        int from = (int) (scanned < 0 ? Math.min(piecesFrom.get(at), toOffset) : scanned);
-        PieceScan scan = new PieceScan(from, piecesFrom.get(at), Integer.MAX_VALUE);
+        int from = (int) (scanned < 0 ? Math.min(piecesFrom.getOrDefault(at, 0L), toOffset) : scanned);
+        List<Piece> pieces = new ArrayList<>();
+        Set<Long> producers = open.computeIfAbsent(at, any -> new TreeSet<>());
+        boolean padded = gaps.containsKey(at);
+        if (padded) {
+            producers.forEach(id -> pieces.add(Piece.ofMarker(id, (short) 0, scanned, false)));
+            from = gaps.remove(at);
+        }
+        PieceScan scan = new PieceScan(from, piecesFrom.getOrDefault(at, 0L), Integer.MAX_VALUE);
         source.logs.get(at).subList(from, toOffset).stream()
                 .filter(entry -> !entry.compacted)
                 .forEach(entry -> entry.header.sendTo(scan));
         boolean sparse = scan.isSparse() || scan.endOffset() < toOffset;
-        tracker.onScan(at, new LogScan(toOffset, scan.pieces(), sparse, false, 0, 0, Cuts.NONE))
+        pieces.addAll(scan.pieces());
+        for (Piece piece : pieces) {
+            producers.add(piece.producerId());
+            producers.removeIf(id -> id == piece.producerId() && piece.hasMarker());
+        }
+        tracker.onScan(at, new LogScan(toOffset, pieces, sparse, padded, 0, 0, Cuts.NONE))
                 .ifPresent(problems::add);
     }
 }

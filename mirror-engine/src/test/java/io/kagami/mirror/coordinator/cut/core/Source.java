@@ -55,6 +55,9 @@ final class Source {
     /** The input partitions with an offset that it has neither applied nor dropped. */
     final Set<PartitionName> pending = new HashSet<>();
 
+    /** The later stages have not begun, so their output topics count as not created yet. */
+    int stages = STAGES;
+
     private final Random random;
     private final Map<PartitionName, Map<Long, List<Entry>>> open = new HashMap<>();
     private final List<Producer> producers = new ArrayList<>();
@@ -169,7 +172,7 @@ final class Source {
             PartitionName input = data(stage, random.nextInt(PARTITIONS));
             if (!steps.isEmpty()) {
                 steps.remove().run();
-            } else if (position(input) < lastStable(input) && owned.add(input)) {
+            } else if (stage < stages && position(input) < lastStable(input) && owned.add(input)) {
                 begin(input);
             }
         }

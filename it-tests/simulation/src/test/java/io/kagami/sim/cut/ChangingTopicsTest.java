@@ -1,0 +1,296 @@
+package io.kagami.sim.cut;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.kagami.mirror.core.Permit;
+import io.kagami.mirror.core.align.LedgerEntry;
+import io.kagami.protocol.status.CutStatus;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.source.Target;
+import io.kagami.sim.source.TransactionalId;
+import io.kagami.sim.source.Transactions;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.record.internal.SimpleRecord;
+import org.apache.kafka.common.utils.Utils;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The source's topics change while the mirror keeps a cut, with the default interval between discoveries. */
+class ChangingTopicsTest {
+    private static final long LOSS_MS_MAX = 5_000;
+    private static final String LEDGER = "t-ledger";
+    private static final String JOB_INPUT = "t-job-in";
+    private static final String JOB_OUTPUT = "t-job-out";
+
+    private MirrorWorld world;
+    private Source source;
+    private Target target;
+    private Transactions transactions;
+    private TransactionalId bank;
+    /** The topics that the bank writes together with {@link #LEDGER}. */
+    private final List<String> accounts = new ArrayList<>();
+
+    private int transfers;
+
+    private void simulate(int nodes, int version, Runnable scenario) {
+        Map<String, String> settings = new HashMap<>(Pipelines.SETTINGS);
+        settings.putAll(
+                Map.of("mirror.state.topic.num.partitions", "1", "mirror.metadata.refresh.interval.ms", "60000"));
+        MirrorWorld.simulate(1, nodes, settings, simulated -> {
+            world = simulated;
+            source = world.source;
+            target = new Target(source);
+            transactions = new Transactions(source);
+            bank = transactions.register("bank", 7_000, 0, version);
+            bank.initialize();
+            accounts.clear();
+            List.of(LEDGER, JOB_INPUT, JOB_OUTPUT).forEach(topic -> source.create(topic, 1));
+            world.configs.put("failover.consistent", "true");
+            scenario.run();
+        });
+    }
+
+    /** After the first cut, a job keeps a transaction with offsets open at all times. */
+    private void start() {
+        world.startMirror();
+        world.run(10_000);
+        assertRecent();
+        TransactionalId job = transactions.register("job", 8_000, 0, 2);
+        var process = world.world.newMachine("job").newProcess("job");
+        process.spawn("job", () -> {
+            job.initialize();
+            while (process.alive()) {
+                job.begin();
+                source.log(JOB_INPUT, 0).put(record("input"));
+                send(job, JOB_OUTPUT, "output");
+                job.sendOffsets("job", Map.of(new TopicPartition(JOB_INPUT, 0), source.log(JOB_INPUT, 0).end));
+                world.world.sleep(60_000);
+                job.end(true);
+            }
+        });
+        world.run(1_000);
+    }
+
+    private SimpleRecord record(String value) {
+        return new SimpleRecord(source.env.wallMs(), Utils.utf8(value), Utils.utf8(value));
+    }
+
+    /** To the topic's last partition. */
+    private void send(TransactionalId producer, String topic, String value) {
+        int partition = source.logs(topic).size() - 1;
+        producer.send(new TopicPartition(topic, partition), source.log(topic, partition), record(value));
+    }
+
+    private void transfer(String account) {
+        String value = account + "/" + transfers++;
+        bank.begin();
+        send(bank, LEDGER, value);
+        send(bank, account, value);
+        bank.end(true);
+        bank.awaitCompletion();
+    }
+
+    private void assertRecent() {
+        CutStatus cut = world.operator.describe().health().cut();
+        assertThat(cut.ageMs()).as("%s at %d ms", cut, world.nowMs()).isBetween(0L, LOSS_MS_MAX);
+    }
+
+    private List<String> values(String topic) {
+        return IntStream.range(0, world.topic(topic).partitions())
+                .mapToObj(
+                        number -> Snapshot.ofRequests(world.applications, new TopicPartition(topic, number), List.of()))
+                .flatMap(snapshot -> snapshot.visible().stream())
+                .map(record -> Utils.utf8(record.value()))
+                .toList();
+    }
+
+    private boolean hasCut(String topic) {
+        return world.auditor.stores().receipt(world.topic(topic)).orElseThrow().cut() != null;
+    }
+
+    private void failOver() {
+        source.stopAll();
+        world.run(5_000);
+        Operator.ok(world.operator.stop("all", Permit.CONSISTENT));
+        assertThat(hasCut(LEDGER)).isTrue();
+        assertThat(values(JOB_OUTPUT)).hasSize((int) Math.max(0, world.committed("job", JOB_INPUT, 0)));
+    }
+
+    private void assertExact(String account) {
+        assertThat(hasCut(account)).as(account).isTrue();
+        assertThat(values(account))
+                .containsExactlyInAnyOrderElementsOf(values(LEDGER).stream()
+                        .filter(value -> value.startsWith(account + "/"))
+                        .toList());
+    }
+
+    /** Each topic is created, grown, and then deleted, excluded or recreated. It has a twin that the bank uses. */
+    private void change(int step) {
+        String topic = "t-" + step / 3;
+        if (step % 3 == 0) {
+            source.create(topic, 1).partitions.get(0).put(record("plain"));
+            source.create(topic + "-account", 1);
+            accounts.add(topic + "-account");
+            return;
+        }
+        for (String name : List.of(topic, topic + "-account")) {
+            if (step % 3 == 1) {
+                source.addPartition(name, source.topics.get(name));
+            } else if (step % 9 == 5) {
+                Operator.ok(world.operator.alter("topics.exclude", "__.*," + topic + ".*"));
+            } else {
+                source.delete(name);
+                if (step % 9 == 8) {
+                    source.create(name, 1);
+                }
+            }
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1, 1, 22", "3, 2, 9"})
+    void theCutStaysRecentAndExact(int nodes, int version, int changes) {
+        simulate(nodes, version, () -> {
+            Pipelines pipelines = new Pipelines(world, target, transactions, PipelineMix.steady(version, -1));
+            CutAudit audit = new CutAudit(world, pipelines, Set.of());
+            start();
+            int ticks = 6 * changes + world.random.nextInt(18);
+            for (int tick = 0; tick < ticks; tick++) {
+                if (tick % 6 == 0) {
+                    change(tick / 6);
+                }
+                String account = accounts.get(accounts.size() - 1);
+                if (source.topics.containsKey(account)) {
+                    transfer(account);
+                }
+                source.log(LEDGER, 0).put(record("plain"));
+                // The mirror is a second behind when the application purges its topic.
+                for (SourceLog log : source.logs(Pipelines.REPARTITION)) {
+                    log.delayMs = tick % 20 == 8 || tick % 20 == 9 ? Integer.MAX_VALUE : 0;
+                }
+                if (tick % 20 == 10) {
+                    pipelines.purge();
+                }
+                world.run(400);
+                assertRecent();
+            }
+            failOver();
+
+            audit.readBack();
+            assertThat(Pipelines.TOPICS).allMatch(this::hasCut);
+            assertThat(world.ledger()).anyMatch(entry -> entry.kind() == LedgerEntry.Kind.RETENTION_GAP);
+            assertThat(values(LEDGER)).filteredOn("plain"::equals).hasSizeGreaterThan(ticks - 10);
+            accounts.stream()
+                    .filter(account -> world.topic(account) != null && hasCut(account))
+                    .forEach(this::assertExact);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 700, 3_000})
+    void aNewTopicIsExactWheneverTheSourceDies(int delayMs) {
+        simulate(1, 1, () -> {
+            start();
+            source.create("t-new", 1);
+            transfer("t-new");
+            world.await("the topic", 3_000, () -> world.topic("t-new") != null);
+            world.run(delayMs);
+            failOver();
+            assertExact("t-new");
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aDeletedTopicKeepsItsLastCutUnlessThatCostsOtherRecords(boolean writesOn) {
+        simulate(1, 2, () -> {
+            source.create("t-credits", 1);
+            transfer("t-credits");
+            start();
+            source.log("t-credits", 0).delayMs = Integer.MAX_VALUE;
+            transfer("t-credits");
+            source.delete("t-credits");
+            world.run(10_000);
+            if (writesOn) {
+                source.log(LEDGER, 0).put(record("plain"));
+            }
+            world.run(2_000);
+            assertRecent();
+            failOver();
+
+            assertThat(hasCut("t-credits")).isEqualTo(!writesOn);
+            assertThat(values("t-credits")).hasSize(1);
+            assertThat(values(LEDGER)).hasSize(writesOn ? 3 : 1);
+        });
+    }
+
+    @Test
+    void anExistingTopicEntersAfterItsBackfill() {
+        simulate(1, 1, () -> {
+            source.create("archive", 1).partitions.get(0).delayMs = Integer.MAX_VALUE;
+            transfer("archive");
+            source.groups.commit("reader", "archive", 0, 1, -1);
+            start();
+            Operator.ok(world.operator.alter("topics.include", "t.*,archive"));
+            for (int second = 0; second < 20; second++) {
+                source.log("archive", 0).delayMs = second < 10 || second > 17 ? Integer.MAX_VALUE : 0;
+                transfer("archive");
+                world.run(1_000);
+                assertRecent();
+            }
+            failOver();
+
+            assertExact("archive");
+            assertThat(values("archive")).hasSize(19);
+            assertThat(world.committed("reader", "archive", 0)).isOne();
+        });
+    }
+
+    @Test
+    void neitherAPausedPlainTopicNorOneThatWasNeverMirroredHoldsTheCut() {
+        simulate(1, 2, () -> {
+            source.create("t-paused", 1);
+            start();
+            Operator.ok(world.operator.pause("t-paused"));
+            world.run(1_000);
+            source.log("t-paused", 0).put(record("plain"));
+            source.create("t-brief", 1);
+            transfer("t-brief");
+            source.delete("t-brief");
+            source.groups.commit("reader", LEDGER, 0, 2, -1);
+            world.run(12_000);
+            assertRecent();
+            failOver();
+            assertThat(world.committed("reader", LEDGER, 0)).isEqualTo(2);
+        });
+    }
+
+    @Test
+    void aGroupThatTheMirrorMayNotDescribeIsLeftOut() {
+        simulate(1, 2, () -> {
+            source.log(LEDGER, 0).put(record("plain"));
+            start();
+            source.groups.denied.add("hidden");
+            List.of("hidden", "visible").forEach(group -> source.groups.commit(group, LEDGER, 0, 1, -1));
+            world.run(5_000);
+            assertThat(world.operator.check("all").findings())
+                    .noneMatch(finding -> finding.notice().is(StatusCode.GROUPS_DENIED));
+            failOver();
+
+            assertThat(world.committed("hidden", LEDGER, 0)).isNegative();
+            assertThat(world.committed("visible", LEDGER, 0)).isOne();
+        });
+    }
+}
