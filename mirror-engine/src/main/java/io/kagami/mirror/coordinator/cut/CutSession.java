@@ -47,6 +47,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -288,20 +289,28 @@ final class CutSession {
 
     /** A log that has become shorter or unreadable may be that of a deleted or recreated topic, so the metadata is read before that is believed. */
     private CompletableFuture<SourceEnds> readBarrier() {
-        return readEnds().thenCompose(first -> {
-            int lacking = logs().listed().size() - first.logs().size();
-            boolean taken = lacking <= unlisted && tracker.onEnds(first).isEmpty();
-            unlisted = lacking;
-            if (!taken || lacking > 0) {
-                members.suspect();
+        return readEnds().handle((ends, failure) -> {
+            if (failure == null && take(ends)) {
+                return CompletableFuture.completedFuture(ends);
+            } else if (failure != null && !(Causes.of(failure) instanceof SourceLogs.Unreadable)) {
+                return CompletableFuture.<SourceEnds>failedFuture(failure);
             }
-            return taken
-                    ? CompletableFuture.completedFuture(first)
-                    : members.refresh().thenCompose(refreshed -> readEnds()).thenApply(second -> {
-                        require(tracker.onEnds(second));
-                        return second;
-                    });
-        });
+            members.suspect();
+            return members.refresh().thenCompose(refreshed -> readEnds()).thenApply(again -> {
+                unlisted = logs().listed().size() - again.logs().size();
+                require(tracker.onEnds(again));
+                return again;
+            });
+        }).thenCompose(Function.identity());
+    }
+
+    private boolean take(SourceEnds ends) {
+        int before = unlisted;
+        unlisted = logs().listed().size() - ends.logs().size();
+        if (unlisted > 0) {
+            members.suspect();
+        }
+        return unlisted <= before && tracker.onEnds(ends).isEmpty();
     }
 
     /** A denied group is left out, unless it commits in transactions. Those could not be kept with their offsets. */

@@ -310,6 +310,11 @@ final class Commits {
                 .toList();
     }
 
+    /** Below this offset, the log is scanned and its markers are resolved. */
+    long resolvedOffset(TrackedLog log) {
+        return unresolved.entrySet().stream().filter(each -> each.getKey().log() == log).mapToLong(each -> each.getValue().firstUnresolvedOffset()).reduce(log.scannedOffset(), Math::min);
+    }
+
     /** The transactional IDs whose markers cannot be counted yet. */
     Set<String> uncounted() {
         return unresolved.values().stream()

@@ -395,10 +395,10 @@ public final class CutTracker {
         Map<Barrier, Boolean> copied = new HashMap<>();
         doubts.forEach((log, doubt) -> {
             Barrier target = doubt.floor();
-            if (target != null
+            if (log.isFrozen() && target != null
                     && target.number() <= knownBarrier
                     && target.commits() <= whole
-                    && log.scannedOffset() >= target.end(log)
+                    && commits.resolvedOffset(log) >= target.end(log)
                     && copied.computeIfAbsent(target, any -> lagging(target).isEmpty())) {
                 log.thaw();
             }
@@ -529,6 +529,11 @@ public final class CutTracker {
     /** Whether the cut includes the last barrier. */
     public boolean isCurrent() {
         return isProven() && admitted.number() == lastBarrier;
+    }
+
+    /** Whether a {@link Doubt} holds the barriers back. It takes several rounds to end. */
+    public boolean isInDoubt() {
+        return doubts.keySet().stream().anyMatch(TrackedLog::isAwaited);
     }
 
     private boolean isBelowFloor(TrackedLog log) {

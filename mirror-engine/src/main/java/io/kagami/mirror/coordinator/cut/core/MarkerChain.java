@@ -80,6 +80,11 @@ final class MarkerChain {
                 .forEach(unmatched);
     }
 
+    /** {@link Long#MAX_VALUE} if all markers are resolved. */
+    long firstUnresolvedOffset() {
+        return markers.size() > 1 ? markers.get(1).offset : Long.MAX_VALUE;
+    }
+
     int unresolvedMarkers() {
         return markers.size() - 1;
     }

@@ -87,6 +87,21 @@ class DoubtTest extends Script {
     }
 
     @Test
+    void aLogStaysFrozenUntilItsMarkersCanBeCountedAgain() {
+        bumps = false;
+        anchors = false;
+        log(A).skipped = true;
+        round();
+        transact(1, A);
+        assertThat(settle()).isTrue();
+        assertThat(tracker.isInDoubt()).isTrue();
+
+        anchors = true;
+        assertCurrent();
+        assertThat(tracker.isInDoubt()).isFalse();
+    }
+
+    @Test
     void thereIsNoCutWhileAThawedLogIsBelowItsFloor() {
         log(A).sparse = true;
         round();
