@@ -82,7 +82,7 @@ final class CutLogs {
             if (part == null) {
                 continue;
             }
-            LeaderLog log = isSettled(part) && piecesLeft > 0
+            LeaderLog log = isSettled(part, scan) && piecesLeft > 0
                     ? mirror.local().log(part.id()).orElse(null)
                     : null;
             Job job = new Job(scan, log, part.fetch().sourceStart(), truncations(part.id()));
@@ -103,11 +103,17 @@ final class CutLogs {
                         () -> read(reads, piecesMax, results), mirror.pushes().readers());
     }
 
-    /** A log that no fetcher has may be about to be truncated, although its truncations already say so. */
-    private static boolean isSettled(PartitionLifecycle part) {
-        return part.phase() == Phase.PAUSED
-                ? part.state().origin() == Origin.FETCH
-                : part.phase() == Phase.MIRRORING && part.fetch().isAssigned();
+    /**
+     * A log that no fetcher has may be about to be truncated, although its truncations already say so. The coordinator notices that only if it has
+     * scanned the log before. It needs such a scan for the last records of a topic that the source has deleted.
+     */
+    private boolean isSettled(PartitionLifecycle part, Scan scan) {
+        if (part.phase() != Phase.MIRRORING) {
+            return part.phase() == Phase.PAUSED && part.state().origin() == Origin.FETCH;
+        }
+        return part.fetch().isAssigned()
+                || scan.fromOffset() > 0
+                || (scan.fromOffset() == 0 && truncations(part.id()).all().isEmpty());
     }
 
     /** Null if the log must be read. */

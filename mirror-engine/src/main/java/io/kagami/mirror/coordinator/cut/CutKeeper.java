@@ -53,6 +53,9 @@ final class CutKeeper {
     private static final int PARTITIONS_PER_MS = 4;
 
     private static final int EARLY_ROUNDS = 4;
+    /** A doubt about a log ends sooner with more barriers. So many rounds follow at twice the highest usual rate. */
+    private static final int DOUBT_ROUNDS = 12;
+
     private static final int ROUNDS_PER_HOLD = 4;
     /** The longest time between two discoveries while the cut waits for the same partitions. */
     private static final long DISCOVERY_MS = 10_000;
@@ -101,6 +104,8 @@ final class CutKeeper {
     private int partitions;
     /** The consecutive rounds that have not admitted their barrier. */
     private long roundsBehind;
+
+    private long roundsInDoubt;
 
     private boolean running;
     private boolean holding;
@@ -305,6 +310,10 @@ final class CutKeeper {
     /** Returns the time between the start of this round and that of the next. A cut that is nearly current does not wait for a long round. */
     private long onSuccess() {
         roundsBehind = session == null || session.tracker().isCurrent() ? 0 : roundsBehind + 1;
+        roundsInDoubt = session != null && session.tracker().isInDoubt() ? roundsInDoubt + 1 : 0;
+        if (roundsInDoubt > 0 && roundsInDoubt <= DOUBT_ROUNDS) {
+            return Math.max(ROUND_MS, roundMs() / 5) / 2;
+        }
         return roundsBehind > 0 && roundsBehind <= EARLY_ROUNDS ? Math.max(ROUND_MS, roundMs() / 5) : roundMs();
     }
 

@@ -289,19 +289,23 @@ final class CutSession {
 
     /** A log that has become shorter or unreadable may be that of a deleted or recreated topic, so the metadata is read before that is believed. */
     private CompletableFuture<SourceEnds> readBarrier() {
-        return readEnds().handle((ends, failure) -> {
-            if (failure == null && take(ends)) {
-                return CompletableFuture.completedFuture(ends);
-            } else if (failure != null && !(Causes.of(failure) instanceof SourceLogs.Unreadable)) {
-                return CompletableFuture.<SourceEnds>failedFuture(failure);
-            }
-            members.suspect();
-            return members.refresh().thenCompose(refreshed -> readEnds()).thenApply(again -> {
-                unlisted = logs().listed().size() - again.logs().size();
-                require(tracker.onEnds(again));
-                return again;
-            });
-        }).thenCompose(Function.identity());
+        return readEnds()
+                .handle((ends, failure) -> {
+                    if (failure == null && take(ends)) {
+                        return CompletableFuture.completedFuture(ends);
+                    } else if (failure != null && !(Causes.of(failure) instanceof SourceLogs.Unreadable)) {
+                        return CompletableFuture.<SourceEnds>failedFuture(failure);
+                    }
+                    members.suspect();
+                    return members.refresh()
+                            .thenCompose(refreshed -> readEnds())
+                            .thenApply(again -> {
+                                unlisted = logs().listed().size() - again.logs().size();
+                                require(tracker.onEnds(again));
+                                return again;
+                            });
+                })
+                .thenCompose(Function.identity());
     }
 
     private boolean take(SourceEnds ends) {

@@ -312,7 +312,10 @@ final class Commits {
 
     /** Below this offset, the log is scanned and its markers are resolved. */
     long resolvedOffset(TrackedLog log) {
-        return unresolved.entrySet().stream().filter(each -> each.getKey().log() == log).mapToLong(each -> each.getValue().firstUnresolvedOffset()).reduce(log.scannedOffset(), Math::min);
+        return unresolved.entrySet().stream()
+                .filter(each -> each.getKey().log() == log)
+                .mapToLong(each -> each.getValue().firstUnresolvedOffset())
+                .reduce(log.scannedOffset(), Math::min);
     }
 
     /** The transactional IDs whose markers cannot be counted yet. */

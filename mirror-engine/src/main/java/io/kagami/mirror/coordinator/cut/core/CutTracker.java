@@ -395,7 +395,8 @@ public final class CutTracker {
         Map<Barrier, Boolean> copied = new HashMap<>();
         doubts.forEach((log, doubt) -> {
             Barrier target = doubt.floor();
-            if (log.isFrozen() && target != null
+            if (log.isFrozen()
+                    && target != null
                     && target.number() <= knownBarrier
                     && target.commits() <= whole
                     && commits.resolvedOffset(log) >= target.end(log)
