@@ -7,6 +7,7 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
+import io.kagami.broker.clean.RecordRewriter;
 import io.kagami.broker.core.cluster.ClusterRecord;
 import io.kagami.broker.core.cluster.ConfigRecord.TopicConfigChanged;
 import io.kagami.broker.core.cluster.MirrorRecord;
@@ -20,9 +21,11 @@ import io.kagami.log.DamagedRange;
 import io.kagami.log.FileLogDirectory;
 import io.kagami.log.LogDirectory;
 import io.kagami.log.LogIntegrity;
+import io.kagami.log.LogName;
 import io.kagami.log.LogOptions;
 import io.kagami.log.LogView;
 import io.kagami.log.StartDigest;
+import io.kagami.log.clean.Compactor;
 import io.kagami.log.clean.Pace;
 import io.kagami.log.core.Removal;
 import io.kagami.log.core.Removal.Reason;
@@ -44,6 +47,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
@@ -233,6 +237,9 @@ class RecordRemoverTest {
         assertLog(2, 6);
         remove(Removal.below(6, Reason.SOURCE_DELETION));
         assertThat(partition.view().startDigest()).map(StartDigest::startOffset).contains(6L);
+        Optional<StartDigest> kept = partition.view().startDigest();
+        run(() -> partition.remover().retain(LATER_MS));
+        assertThat(partition.view().startDigest()).isEqualTo(kept);
     }
 
     @Test
@@ -254,7 +261,7 @@ class RecordRemoverTest {
     }
 
     @Test
-    void compactionStopsAtWhatAPushHasConfirmed() {
+    void compactionStopsAtWhatAPushHasConfirmed() throws Exception {
         start(null, 1);
         assertThat(bound(Reason.COMPACTION)).isEqualTo(6);
         PushProgress progress = new PushProgress(
@@ -269,6 +276,13 @@ class RecordRemoverTest {
         apply(new PushRecord.Started(
                 TOPIC, -1, new Push("m", 0, 0, Push.Stage.PREPARING, false, target, List.of(progress))));
         assertThat(bound(Reason.COMPACTION)).isEqualTo(4);
+        Compactor compactor = new Compactor(
+                new RecordRewriter(1 << 20), Pace.UNLIMITED, new Compactor.Limits(1 << 14, 0.9, 4096, 1 << 20));
+        assertThat(partition
+                        .remover()
+                        .compact(compactor, LATER_MS, partition.loop())
+                        .cleanedTo())
+                .isEqualTo(4);
     }
 
     @Test
@@ -292,5 +306,38 @@ class RecordRemoverTest {
                         .lost())
                 .isEmpty();
         assertThat(loggedReasons()).containsExactly(Reason.DAMAGE);
+    }
+
+    @Test
+    void retentionWakesAParkedFollowerOnlyIfTheLogStartMoves() {
+        start(null, 1, 2);
+        AtomicBoolean woken = new AtomicBoolean();
+        FollowerFetch fetch = new FollowerFetch(2, cluster.epoch(2), 0, 6, 0, false);
+        partition.role().onFetch(fetch);
+        partition.role().park(fetch, new ParkedFetch() {
+            @Override
+            public long repeatedMs() {
+                return 0;
+            }
+
+            @Override
+            public void wake() {
+                woken.set(true);
+            }
+        });
+        run(() -> partition.remover().retain(0));
+        assertThat(woken).isFalse();
+        run(() -> partition.remover().retain(LATER_MS));
+        assertThat(woken).isTrue();
+    }
+
+    @Test
+    void aLogThatNobodyHasDeletedKeepsItsFiles() {
+        start(null, 1);
+        LogName name = new LogName("unknown", 0);
+        logs.create(name, new UUID(3, 3), OPTIONS);
+        RecordRemover.detach(logs, name, Reason.STRAY);
+        logs.disposeDetached();
+        assertThat(directory).isDirectoryContaining("glob:**/unknown-0*-stray");
     }
 }

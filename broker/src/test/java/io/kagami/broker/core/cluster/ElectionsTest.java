@@ -377,4 +377,28 @@ class ElectionsTest {
         assertThat(change.lossy()).isTrue();
         assertThat(change.lostOnlyLog()).isTrue();
     }
+
+    private void mirrorOn(Integer... replicas) {
+        cluster = TestCluster.of(4);
+        cluster.apply(new MirrorRecord.MirrorCreated("m", Map.of()));
+        cluster.apply(new TopicRecord.TopicCreated(
+                "t", PARTITION.topicId(), List.of(0), Map.of(), "m", PARTITION.topicId(), List.of(List.of(replicas))));
+    }
+
+    @Test
+    void aNewLeaderOfAMirrorPartitionMustAlignItsFollowersIfItHasAny() {
+        mirrorOn(1, 2);
+        play("fence 1");
+        assertThat(cluster.partition().mirroring().pointDue()).isTrue();
+        mirrorOn(1);
+        play("fence 1; restart 1");
+        assertThat(cluster.partition().mirroring().pointDue()).isFalse();
+    }
+
+    @Test
+    void allFollowersDiscardTheirLogsIfAnOlderCopyOfAMirrorPartitionLeads() {
+        mirrorOn(1, 2, 3);
+        play("fence 1 2 3; crash 1; LOST 1; unclean");
+        assertThat(cluster.partition().lost()).containsExactly(2, 3);
+    }
 }
