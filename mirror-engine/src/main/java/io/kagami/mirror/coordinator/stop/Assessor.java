@@ -40,6 +40,8 @@ import java.util.stream.Stream;
  * on the mirror's loop only.
  */
 public final class Assessor {
+    private static final long WARNING_MS = 2_000;
+
     private final MirrorContext mirror;
     private final SourceCluster source;
     private final Syncs syncs;
@@ -111,10 +113,19 @@ public final class Assessor {
                     options.isForced(),
                     review -> withGaps.apply(atCut(first, review, statuses, options)));
         }
-        return cuts.spends(topics)
+        return spends(topics, options)
                 .thenCompose(spent -> withGaps.apply(
                         spent.map(cost -> options.isForced() ? first.warn(List.of(cost)) : first.refuse(cost))
                                 .orElse(first)));
+    }
+
+    /** A forced failover gets only a warning, for which it must not wait for a leader that hangs. */
+    private CompletableFuture<Optional<Notice>> spends(List<LocalTopic> topics, FailoverOptions options) {
+        CompletableFuture<Optional<Notice>> cost = cuts.spends(topics);
+        if (options.isForced() && !cost.isDone()) {
+            mirror.executor().after(WARNING_MS, () -> cost.complete(Optional.empty()));
+        }
+        return cost;
     }
 
     /** A topic that is being aligned would keep all others from their cut. The review shows whether its log still has all that the cut includes. */
