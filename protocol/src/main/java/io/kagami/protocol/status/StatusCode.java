@@ -50,7 +50,8 @@ public enum StatusCode {
             "these topics are outside the cut, so they fail over as they are, with their latest group offsets: {names}"),
     CUT_TOPICS_TORN(
             "transactions that used these topics can be torn, because the cut is reached without them: {names}"),
-    CUT_TOPICS_BEHIND("groups without transactions may skip work whose output is missing from these topics: {names}"),
+    CUT_TOPICS_BEHIND(
+            "these topics can lack records that are older than the cut, so groups without transactions may skip work: {names}"),
     CUT_WOULD_BE_SPENT(
             "transactions use {names}, so this failover can tear them, and it costs these topics their consistent cut: {others}",
             Remedy.SPEND_CUT),

@@ -292,7 +292,7 @@ public final class ConsistentCuts {
             return List.of(StatusCode.CUT_MISSED.of().with("reason", reason));
         }
         List<Notice> differences = new ArrayList<>(selection.isTransactional(topic) ? caveats.torn() : List.of());
-        if (!syncs.groupsOf(List.of(topic.name())).isEmpty()) {
+        if (selection.isBehind(topic) || !syncs.groupsOf(List.of(topic.name())).isEmpty()) {
             differences.addAll(caveats.behind());
         }
         stored.header()

@@ -133,7 +133,8 @@ record CutReviewer(
         if (topics.stream().anyMatch(selection::isTransactional)) {
             warnings.addAll(caveats.torn());
         }
-        if (!syncs.groupsOf(CutSelection.names(topics)).isEmpty()) {
+        if (topics.stream().anyMatch(selection::isBehind)
+                || !syncs.groupsOf(CutSelection.names(topics)).isEmpty()) {
             warnings.addAll(caveats.behind());
         }
         Optional.ofNullable(groups.problem()).ifPresent(warnings::add);

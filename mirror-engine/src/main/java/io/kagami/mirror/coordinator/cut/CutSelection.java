@@ -116,4 +116,9 @@ record CutSelection(MirrorContext mirror, StoredCut stored, Predicate<LocalTopic
                 TopicResults.naming(StatusCode.CUT_TOPICS_TORN, List.copyOf(torn)),
                 TopicResults.naming(StatusCode.CUT_TOPICS_BEHIND, List.copyOf(behind)));
     }
+
+    /** Whether the topic is in the cut, but can lack more than the cut's age says. */
+    boolean isBehind(LocalTopic topic) {
+        return stored.standing(topic).place() == TopicStanding.Place.BEHIND;
+    }
 }

@@ -53,6 +53,9 @@ public final class Coverage implements GroupSync.Listener {
 
     private Runnable discover = () -> {};
     private boolean busy;
+    /** Whether the running survey is for a new round. */
+    private boolean surveysOffsets;
+
     private long observedAtMs;
 
     private static final class Batch {
@@ -130,10 +133,18 @@ public final class Coverage implements GroupSync.Listener {
         }
         if (!batch.offsets.isEmpty() || (batch.anyComplete && !store.rounds().isEmpty() && source.isReachable())) {
             busy = true;
+            surveysOffsets = !batch.offsets.isEmpty();
             readEnds(batch);
         } else if (batch.anyComplete && store.rounds().isEmpty()) {
             store.flush();
         }
+    }
+
+    /** Whether a sync has found offsets that are in no round yet. A failover goes back behind them. */
+    boolean hasOffsetsWithoutRound() {
+        return surveysOffsets
+                || (waiting != null
+                        && waiting.offsets.entrySet().stream().anyMatch(each -> isNew(each.getKey(), each.getValue())));
     }
 
     private void dropObsolete() {
@@ -158,6 +169,7 @@ public final class Coverage implements GroupSync.Listener {
     }
 
     private void onSurvey(Batch batch, long readAtMs, SourceSurvey survey, List<TopicProgress> progress) {
+        surveysOffsets = false;
         if (!batch.offsets.isEmpty()) {
             store.addRound(batch.offsets, readAtMs, batch.syncedAtMs);
         }

@@ -294,6 +294,10 @@ public final class CoveredOffsets {
         return topic.role().isMirrored()
                 ? store.rounds()
                         .earlierChoice()
+                        .or(() -> coverage.hasOffsetsWithoutRound()
+                                        && !store.rounds().isEmpty()
+                                ? Optional.of(store.rounds().newest())
+                                : Optional.empty())
                         .filter(round -> store.hasOffsets(topic.topicId()))
                         .map(round -> ageMs(offsetsAtMs(topic, round)))
                 : choice(topic).filter(choice -> !choice.latest()).map(this::ageMs);
