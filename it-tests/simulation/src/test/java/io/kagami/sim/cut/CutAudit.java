@@ -5,6 +5,7 @@ import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.mirror.MirrorSpec;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.mirror.core.stop.Receipt;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.fault.Fault;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.ReplicaLog;
@@ -33,6 +34,16 @@ import org.apache.kafka.common.record.internal.ControlRecordType;
 public final class CutAudit {
     /** The cut's age is rounded, and passes from node to node. */
     private static final long AGE_SLACK_MS = 100;
+
+    /** The codes that warn of work which the pipelines' groups skip. */
+    private static final List<String> EXCUSES = Stream.of(
+                    StatusCode.PARTITIONS_NOT_COVERED,
+                    StatusCode.GROUPS_NOT_COVERED,
+                    StatusCode.CUT_MISSED,
+                    StatusCode.CUT_TOPICS_BEHIND,
+                    StatusCode.CUT_OMITS_TOPICS)
+            .map(StatusCode::name)
+            .toList();
 
     private static final String INCLUDE = "topics.include";
 
@@ -76,6 +87,8 @@ public final class CutAudit {
         COUNTED,
         TRUNCATED,
         APPENDED_COMMIT,
+        /** A receipt has named its topic as outside the cut. */
+        OMITTED,
         /** Records had been removed from the changelog. */
         COMPACTED,
         /** An accepted consistent failover has ended without a cut, and says so. */
@@ -108,6 +121,22 @@ public final class CutAudit {
             this.id = id;
             this.atMs = atMs;
             this.consistent = consistent;
+        }
+
+        boolean concerns(Unit.Output output) {
+            return undiscovered.contains(output.topic)
+                    || topics.stream().anyMatch(topic -> topic.sourceTopicId().equals(output.topic.id));
+        }
+
+        /** Whether the topic's receipt says that it is no part of the cut. */
+        boolean omits(TopicPartition partition) {
+            return names(partition, StatusCode.CUT_OMITS_TOPICS)
+                    && receipts.get(partition.topic()).cut() == null;
+        }
+
+        boolean names(TopicPartition partition, StatusCode code) {
+            Receipt receipt = receipts.get(partition.topic());
+            return receipt != null && receipt.maySkip().contains(code.name());
         }
 
         Optional<Receipt.Cut> claim() {
@@ -258,31 +287,29 @@ public final class CutAudit {
         found.replaceAll((partition, snapshot) -> snapshot.withoutGap(
                 stop.receipts.get(partition.topic()).partitions().get(partition.partition())));
         found.replaceAll((partition, snapshot) -> afterPurges(stop, partition, snapshot));
-        Verdicts verdicts = new Verdicts(pipelines, found, output -> isInScope(stop, output));
+        // What the source has deleted itself is no loss, unless that tears a transaction.
+        Verdicts verdicts =
+                new Verdicts(pipelines, found, output -> stop.concerns(output) && pipelines.churn.exists(output.topic));
         if (stop.promise != null) {
             judgePromise(stop, verdicts);
         }
-        stop.claim().ifPresent(cut -> judgeCut(stop, cut, verdicts));
+        Map<TopicPartition, Snapshot> atCut = new LinkedHashMap<>(found);
+        atCut.keySet().removeIf(stop::omits);
+        stop.claim()
+                .ifPresent(cut -> judgeCut(
+                        stop,
+                        cut,
+                        new Verdicts(
+                                pipelines, atCut, output -> stop.concerns(output) && !stop.omits(output.partition))));
         stop.receipts.values().stream()
-                .filter(receipt -> receipt.maySkip().isEmpty())
+                .filter(receipt -> Collections.disjoint(receipt.maySkip(), EXCUSES))
                 .forEach(receipt -> judgeCoverage(stop, receipt, verdicts));
     }
 
-    /** A topic that the source has deleted counts only as far as it was copied. */
-    private boolean isInScope(Stop stop, Unit.Output output) {
-        boolean stopped =
-                stop.topics.stream().anyMatch(topic -> topic.sourceTopicId().equals(output.topic.id));
-        return stop.undiscovered.contains(output.topic)
-                || (stopped
-                        && (pipelines.churn.exists(output.topic)
-                                || stop.before.getOrDefault(output.partition, List.of()).stream()
-                                        .anyMatch(batch -> batch.next() > output.offset)));
-    }
-
     private void judgePromise(Stop stop, Verdicts verdicts) {
-        List<Unit.Output> lost = verdicts.lostBefore(stop.promise.recordsUntilMs())
-                .filter(output -> pipelines.churn.exists(output.topic))
-                .toList();
+        List<Unit.Output> lost =
+                verdicts.lostBefore(stop.promise.recordsUntilMs()).toList();
+
         List<Unit> repeated =
                 verdicts.repeatedBefore(stop.promise.offsetsUntilMs()).toList();
         world.auditor.require(
@@ -324,12 +351,17 @@ public final class CutAudit {
 
         verdicts.dropped()
                 .filter(unit -> !clocksJump)
+                .filter(unit -> unit.outputs.stream()
+                        .noneMatch(output -> stop.names(output.partition, StatusCode.CUT_TOPICS_BEHIND)))
                 .forEach(unit -> world.auditor.require(
                         unit.transaction.completedAtMs() > stop.atMs - cut.ageMs() - AGE_SLACK_MS,
                         Invariant.HONEST_RECEIPT,
                         () -> "The stop at " + stop.atMs + " ms claims " + cut + ", but drops " + unit
                                 + ", which was complete at " + unit.transaction.completedAtMs() + " ms"));
         facts.add(Fact.CUT);
+        if (stop.before.keySet().stream().anyMatch(stop::omits)) {
+            facts.add(Fact.OMITTED);
+        }
         if (cut.counted()) {
             facts.add(Fact.COUNTED);
         }

@@ -8,7 +8,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Counts the seeds in which each thing has happened to a consistent failover. */
+/** Counts the seeds in which each thing has happened to a failover. */
 final class CutTally {
     static final String ASKED = "ASKED";
     static final String REFUSED = "refused with ";
@@ -27,13 +27,10 @@ final class CutTally {
 
     @Override
     public String toString() {
-        Map<String, Long> counts = counts();
-        return "Of %d passed seeds, %d asked for a consistent failover, and %d had a cut. Seeds by event:%n%s"
+        return "Of %d passed seeds, so many had each event:%n%s"
                 .formatted(
                         seeds.size(),
-                        counts.getOrDefault(ASKED, 0L),
-                        counts.getOrDefault(Outcome.CUT.name(), 0L),
-                        counts.entrySet().stream()
+                        counts().entrySet().stream()
                                 .map(each -> "%6d %s".formatted(each.getValue(), each.getKey()))
                                 .collect(Collectors.joining("\n")));
     }

@@ -3,6 +3,7 @@ package io.kagami.sim.lifecycle;
 import io.kagami.protocol.MirrorOperation;
 import io.kagami.sim.client.RequestFailed;
 import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.world.Invariant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.BooleanSupplier;
@@ -123,6 +124,16 @@ final class KagamiProducer {
         world.simulated.sleep(world.random.nextInt(OPEN_MS_MAX));
         if (world.mix.has(Mix.Option.LONG_TRANSACTIONS) && world.role(write.partition.topic()) == Role.PUSHED) {
             awaitHandover();
+        }
+        if (world.random.nextInt(8) == 0) {
+            // A new instance fences this one, whose commit must have no effect.
+            write.committable = false;
+            applications.initialize(kind.name());
+            world.require(
+                    !world.attempt(() -> applications.end(open, true)),
+                    Invariant.ISOLATION,
+                    () -> "A fenced producer has committed " + write);
+            return;
         }
         write.committable = world.random.nextBoolean();
         applications.end(open, write.committable);

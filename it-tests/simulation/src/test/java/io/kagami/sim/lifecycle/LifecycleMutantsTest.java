@@ -38,6 +38,13 @@ class LifecycleMutantsTest extends MutantSuite {
                             "(proposed != null && proposed.members().containsKey(follower.getKey()))",
                             "false")),
             mutant(
+                    "the followers' progress survives a truncation",
+                    Invariant.DURABILITY,
+                    edit(
+                            "broker/core/replication/ReplicaState",
+                            "next.leaderEpoch() != image.leaderEpoch()",
+                            "next.electedEpoch() != image.electedEpoch()")),
+            mutant(
                     "a truncation keeps the producer state",
                     Invariant.PRODUCER_STATE,
                     edit("log/SegmentedLog", "!producers.unchangedBelow(newEnd)", "false")),
@@ -79,6 +86,18 @@ class LifecycleMutantsTest extends MutantSuite {
             cutMutant(
                     "a failover to the cut appends no COMMIT",
                     edit("mirror/leader/CutSteps", "cut.committed().isEmpty()", "true")),
+            storedMutant(
+                    "a failover ignores the stored mode",
+                    edit(
+                            "mirror/core/stop/FailoverChoice",
+                            "mode != null && Mode.in(options)",
+                            "false && Mode.in(options)")),
+            storedMutant(
+                    "a check states the age of the latest offsets instead of the covered ones",
+                    edit(
+                            "mirror/coordinator/stop/Assessor",
+                            "mode == FailoverChoice.Mode.LATEST ?",
+                            "mode != FailoverChoice.Mode.CONSISTENT ?")),
             mistakeMutant(
                     "a repair adopts the source's compaction",
                     Invariant.LAST_COPY,
@@ -116,6 +135,14 @@ class LifecycleMutantsTest extends MutantSuite {
 
     private static Mutant mistakeMutant(String name, Invariant expected, Mutant.Edit... edits) {
         return new Mutant(name, Set.of(expected), seed -> LifecycleSwarm.runMistakes(seed, fate -> {}), List.of(edits));
+    }
+
+    private static Mutant storedMutant(String name, Mutant.Edit... edits) {
+        return new Mutant(
+                name,
+                Set.of(Invariant.STORED_FAILOVER),
+                seed -> LifecycleSwarm.runStored(seed, new CutTally()),
+                List.of(edits));
     }
 
     private static Mutant cutMutant(String name, Mutant.Edit... edits) {

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 
 /**
@@ -83,6 +84,36 @@ final class LifecycleSwarm {
         return run(seed, true, outcome -> {}, tally);
     }
 
+    /** A short seed with the churn, which ends with a {@link StoredFailover}. */
+    static long runStored(long seed, CutTally tally) {
+        return World.run(seed, simulated -> {
+            Mix mix = Mix.drawBrief(simulated.scheduler().newRandom(), true);
+            simulated.describe(mix.toString());
+            tally.add(seed, new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcome -> {}), true).runStored());
+        });
+    }
+
+    /** Returns the facts of the run. */
+    private List<String> runStored() {
+        StoredFailover failover = new StoredFailover(world, commands);
+        startApplications();
+        world.mirror.startMirror();
+        stepBriefly(new Disaster(world, commands, faults));
+        sourceFaults.end();
+        faults.end();
+        faults.repairAll();
+        Health.awaitRecovery(world.simulated);
+        commands.awaitIdle();
+        liftThrottle();
+        if (failover.run()) {
+            traffic.hold();
+            world.cutAudit.readBack();
+            LifecycleWorld.TOPICS.forEach(this::check);
+            failover.checkWrites();
+        }
+        return Stream.concat(cutFacts().stream(), failover.facts.stream()).toList();
+    }
+
     /** A short seed in which only the topics of the {@link Mistakes} are used. */
     static long runMistakes(long seed, Consumer<LastCopyAudit.Fate> fates) {
         return World.run(seed, simulated -> {
@@ -121,7 +152,7 @@ final class LifecycleSwarm {
     private static long run(long seed, boolean brief, Consumer<Outcome> outcomes, CutTally tally) {
         return World.run(seed, simulated -> {
             RandomGenerator random = simulated.scheduler().newRandom();
-            Mix mix = brief ? Mix.drawBrief(random, random.nextBoolean()) : Mix.draw(seed, random);
+            Mix mix = brief ? Mix.drawBrief(random, false) : Mix.draw(seed, random);
             simulated.describe(mix.toString());
             LifecycleSwarm swarm = new LifecycleSwarm(new LifecycleWorld(simulated, mix, outcomes), brief);
             if (brief) {
@@ -167,7 +198,7 @@ final class LifecycleSwarm {
                 .forEach(readBack::check);
     }
 
-    private void failOverSoon(Disaster disaster) {
+    private void stepBriefly(Disaster disaster) {
         world.pipelines.delayFetches(Mix.pick(random, List.of(0, 1_000, 2_000)));
         world.mirror.run(SETTLE_MS);
         world.simulated.nodes().forEach(node -> node.metadata().slow(mix.metadataFlushMs()));
@@ -177,6 +208,10 @@ final class LifecycleSwarm {
             }
             step();
         }
+    }
+
+    private void failOverSoon(Disaster disaster) {
+        stepBriefly(disaster);
         disaster.strike();
         sourceFaults.end();
         faults.end();

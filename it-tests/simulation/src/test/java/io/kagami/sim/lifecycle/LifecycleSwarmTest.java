@@ -13,6 +13,7 @@ class LifecycleSwarmTest {
     private static final int SEEDS_MAX = 50;
     private static final int BRIEF_SEEDS = 10;
     private static final int MISTAKE_SEEDS = 6;
+    private static final int STORED_SEEDS = 8;
 
     @Test
     void applicationsGetWhatTheyWereToldWhateverTheOperatorDoes() {
@@ -27,6 +28,19 @@ class LifecycleSwarmTest {
     @Test
     void mistakesOnTheSourceDestroyNoLastCopy() {
         Seeds.explore(MISTAKE_SEEDS, SEEDS_MAX, LastCopyAudit.Fate.class, LifecycleSwarm::runMistakes);
+    }
+
+    @Test
+    void storedFailoverKeepsWhatTheCheckHasStated() {
+        CutTally tally = new CutTally();
+        try {
+            Seeds.forEach(STORED_SEEDS, seed -> LifecycleSwarm.runStored(seed, tally));
+        } finally {
+            System.out.println(tally);
+        }
+        if (!Seeds.chosen()) {
+            assertThat(tally.counts().get(StoredFailover.GREEN)).isGreaterThan(STORED_SEEDS / 2);
+        }
     }
 
     @Test

@@ -110,11 +110,15 @@ record Mix(
                 drawOptions(random, !mistakes));
     }
 
-    /** For a seed that spends its time before and during a failover of the whole mirror. */
-    static Mix drawBrief(RandomGenerator random, boolean churns) {
+    /**
+     * For a seed that spends its time before and during a failover of the whole mirror.
+     *
+     * @param checked whether a check is to pass first. The seed then has the churn, and no command or fault whose harm lasts.
+     */
+    static Mix drawBrief(RandomGenerator random, boolean checked) {
         int nodes = pick(random, List.of(1, 1, 3));
         List<Command> commands = new ArrayList<>(BRIEF);
-        if (random.nextInt(3) == 0) {
+        if (!checked && random.nextInt(3) == 0) {
             commands.addAll(Collections.nCopies(3, pick(random, BRIEF_AND_RARE)));
         }
         return new Mix(
@@ -122,7 +126,9 @@ record Mix(
                 nodes == 1 ? 1 : pick(random, List.of(1, 2)),
                 commands,
                 random.nextBoolean() ? Fault.draw(random) : Set.of(),
-                some(random, SourceFaults.Kind.values()),
+                some(random, SourceFaults.Kind.values()).stream()
+                        .filter(kind -> !checked || kind != SourceFaults.Kind.UNCLEAN_ELECTION)
+                        .toList(),
                 pick(random, List.of(0, 0, 50)),
                 0,
                 random.nextBoolean(),
@@ -131,7 +137,7 @@ record Mix(
                 random.nextBoolean(),
                 pick(random, List.of(3_000, 600_000)),
                 true,
-                PipelineMix.draw(random, 1, churns),
+                PipelineMix.draw(random, 1, checked || random.nextBoolean()),
                 random.nextBoolean(),
                 false,
                 drawOptions(random, true));

@@ -221,6 +221,28 @@ class ShareGroupsTest {
     }
 
     @Test
+    void aDrainRepeatsNothingOfAFinishedGroup() {
+        simulate(Map.of(), () -> {
+            acceptOnSource(0, 20);
+            acceptOnSource(20, 30);
+            ok(world.operator.drain("tin", 30_000));
+            assertThat(pending()).isEmpty();
+        });
+    }
+
+    @Test
+    void aDrainDoesNotTrustTheLagOfAGroupWithAMember() {
+        simulate(Map.of(), () -> {
+            world.source.shares.active.put("q", "tin");
+            world.source.shares.understatesLag = true;
+            acceptOnSource(0, 20);
+            acceptOnSource(21, 30);
+            ok(world.operator.drain("tin", 30_000));
+            assertThat(pending()).isEqualTo(offsets(20, 30));
+        });
+    }
+
+    @Test
     void aGroupOfAnotherTypeOnTheDestinationStopsTheDrain() {
         simulateWhole(() -> {
             world.applications.commit("q", "tin", 0, 3);

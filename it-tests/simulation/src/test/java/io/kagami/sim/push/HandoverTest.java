@@ -18,7 +18,9 @@ import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.Applications;
 import io.kagami.sim.mirror.Operator;
 import io.kagami.sim.source.WriteFault;
+import io.kagami.sim.world.Invariant;
 import io.kagami.sim.world.Node;
+import io.kagami.sim.world.Violation;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -28,6 +30,7 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.OffsetCommitRequestData;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class HandoverTest {
@@ -303,6 +306,33 @@ class HandoverTest {
             assertThat(world.mirror.log(TOPIC, 0).end()).isEqualTo(end);
             world.requireWritable();
         });
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"RESTORING", "HANDED_OVER"})
+    void aTargetThatLosesRecordsAfterTheComparisonGetsNoTopic(Push.Stage stage) {
+        simulate(world -> shortenTargetAt(world, stage));
+    }
+
+    static void shortenTargetAt(PushWorld world, Push.Stage stage) {
+        world.pushDrainedTopic();
+        world.writer.produce(0);
+        world.awaitPushed();
+        long end = world.log(0).end;
+        var handover = world.operator.async(() -> world.operator.handOver(TOPIC, HANDOVER_MS));
+        world.source.links().forEach(link -> link.delay(200, 0));
+        world.mirror.await("the stage", () -> world.mirror.topic(TOPIC).push().stage() == stage);
+        world.mayFail.add(0);
+        world.target.elect(world.log(0), world.log(0).history.lastKey());
+
+        Violation.require(
+                Operator.errorOf(handover.join()) != 0,
+                Invariant.COMPLETE_HANDOVER,
+                () -> "The handover has succeeded, but the target ends below " + end);
+        if (stage == Push.Stage.HANDED_OVER) {
+            ok(world.operator.push(TOPIC, Permit.OFF, Permit.FORCE));
+        }
+        assertThat(world.applications.produce(TOPIC, 0)).isEqualTo(end);
     }
 
     @Test

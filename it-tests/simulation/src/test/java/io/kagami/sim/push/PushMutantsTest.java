@@ -1,5 +1,6 @@
 package io.kagami.sim.push;
 
+import io.kagami.mirror.core.push.Push;
 import io.kagami.sim.mutant.Mutant;
 import io.kagami.sim.mutant.MutantSuite;
 import io.kagami.sim.source.WriteFault;
@@ -32,6 +33,14 @@ class PushMutantsTest extends MutantSuite {
                     PushTest::handOverChangedRecord,
                     Mutant.edit("mirror/push/PartitionPush", "Math.min(confirmed, firstOffset())", "confirmed"),
                     Mutant.edit("mirror/push/TargetCheck", "before.difference() != null", "false")),
+            mutant(
+                    "a handover accepts a target that has become shorter",
+                    Invariant.COMPLETE_HANDOVER,
+                    world -> HandoverTest.shortenTargetAt(world, Push.Stage.RESTORING),
+                    Mutant.edit(
+                            "mirror/coordinator/push/core/HandoverState",
+                            "decided ? targetEnd >= comparedEnd : targetEnd == comparedEnd",
+                            "decided || targetEnd <= comparedEnd")),
             mutant(
                     "a handover leaves the topic writable",
                     Invariant.COMPLETE_HANDOVER,

@@ -88,6 +88,9 @@ public final class SourceShareGroups {
     /** While it is false, start offsets are described as -1 and the state cannot be read. */
     public boolean coordinatorAvailable = true;
 
+    /** Whether a group with a member reports a lag of 0, as Kafka can while the member acknowledges. */
+    public boolean understatesLag;
+
     /** The reads with a leader epoch that would have fenced the partition's leader. */
     public int fencingReads;
 
@@ -180,15 +183,16 @@ public final class SourceShareGroups {
                                         .setPartitionIndex(at.partition())
                                         .setStartOffset(known ? state.start : -1)
                                         .setLeaderEpoch(state.leaderEpoch)
-                                        .setLag(
-                                                known
-                                                        ? source.log(at.topic(), at.partition()).end
-                                                                - state.start
-                                                                - state.doneCount()
-                                                        : -1))));
+                                        .setLag(known ? lag(group, at, state) : -1))));
             }
         });
         return response;
+    }
+
+    private long lag(String group, PartitionName at, State state) {
+        return understatesLag && active.containsKey(group)
+                ? 0
+                : source.log(at.topic(), at.partition()).end - state.start - state.doneCount();
     }
 
     private ApiMessage alter(int node, AlterShareGroupOffsetsRequestData request) {

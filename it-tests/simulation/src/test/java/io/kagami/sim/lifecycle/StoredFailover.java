@@ -1,0 +1,191 @@
+package io.kagami.sim.lifecycle;
+
+import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.sim.cut.CutAudit;
+import io.kagami.sim.mirror.Applications;
+import io.kagami.sim.mirror.MirrorWorld;
+import io.kagami.sim.mirror.Operator;
+import io.kagami.sim.net.Network;
+import io.kagami.sim.source.Source;
+import io.kagami.sim.source.SourceLog;
+import io.kagami.sim.world.Invariant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.apache.kafka.common.TopicPartition;
+
+/** An operator who stores the choice of failover, gets a passing check, loses the source, and runs the runbook's one command. */
+final class StoredFailover {
+    static final String GREEN = "GREEN";
+
+    private static final int CHECKS_MAX = 15;
+    private static final int CHECK_PAUSE_MS = 1_500;
+    /** The check counts a partition as lag 0 for two fetch waits and a second after its last measurement. */
+    private static final long IDLE_MS = 2_000;
+    /** The cut has the commits without a transaction that its previous round has read. */
+    private static final long CUT_ROUND_MS = 1_000;
+    /** Longer than the minute of copied records that a stored choice may discard. The outage itself must not count towards that. */
+    private static final int LONG_OUTAGE_MS = 70_000;
+
+    /** For the {@link CutTally}. */
+    final Set<String> facts = new TreeSet<>();
+
+    private final LifecycleWorld world;
+    private final Commands commands;
+    private final Operator operator;
+    private final Applications applications;
+    private final Random random;
+    private final String mode;
+    private final String gap;
+    private final Map<TopicPartition, Long> sourceEnds = new LinkedHashMap<>();
+    private boolean stored;
+
+    StoredFailover(LifecycleWorld world, Commands commands) {
+        this.world = world;
+        this.commands = commands;
+        this.operator = world.mirror.operator;
+        this.applications = world.mirror.applications;
+        this.random = world.random;
+        this.mode = Mix.pick(random, List.of("consistent", "consistent", "consistent", "covered", "covered", "latest"));
+        this.gap = Mix.pick(random, List.of("none", "none", "auto", "1000"));
+        if (world.isUpgraded()) {
+            world.mirror.configs.putAll(choice());
+            stored = true;
+            if (random.nextBoolean()) {
+                world.mirror.configs.remove(Commands.KEEP_CUT);
+            }
+        }
+    }
+
+    private Map<String, String> choice() {
+        return new TreeMap<>(Map.of("failover.mode", mode, "failover.offset.gap", gap));
+    }
+
+    /**
+     * The faults and commands must have ended. A cluster that still has an old node stores no choice, and so has the default one.
+     *
+     * @return whether a check has passed, so that the mirror has failed over
+     */
+    boolean run() {
+        if (!stored && world.isUpgraded()) {
+            choice().forEach((key, value) -> Operator.ok(operator.alter(key, value)));
+            stored = true;
+            facts.add("stored after an upgrade");
+        }
+        List<String> errors = List.of();
+        for (int checks = 0; checks < CHECKS_MAX; checks++) {
+            if (checks < CHECKS_MAX / 3 && random.nextInt(3) == 0) {
+                world.churn();
+            }
+            long checkedAtMs = world.nowMs();
+            CheckClusterMirrorResponse check = operator.check(".*");
+            world.simulated.note("RESULT", check.toString());
+            errors = check.findings().stream()
+                    .filter(finding -> finding.severity() != Severity.WARNING)
+                    .map(finding -> finding.notice().code())
+                    .toList();
+            if (check.errorCode() == 0 && errors.isEmpty()) {
+                failOver(check, checkedAtMs);
+                return true;
+            }
+            world.topics().forEach(this::mend);
+            // A busy partition that is always late never counts as caught up.
+            world.pipelines.delayFetches(0);
+            world.mirror.run(random.nextInt(2 * CHECK_PAUSE_MS));
+        }
+        errors.forEach(code -> facts.add("stays red with " + code));
+        return false;
+    }
+
+    /** The operator mirrors a paused topic again, or gives up its copy, as for a topic that the source has replaced. */
+    private void mend(String name) {
+        Source.Topic onSource = world.source.topics.get(name);
+        Role role = world.role(name);
+        if (role == Role.ABSENT) {
+            return;
+        }
+        boolean churned = world.pipelines.churn.names().contains(name);
+        boolean replaced =
+                onSource != null && !onSource.id.equals(world.mirror.topic(name).sourceTopicId());
+        if (replaced || (churned && role == Role.PAUSED && random.nextBoolean())) {
+            Order order = Order.of(Command.FAILOVER, name, "force");
+            Operator.ok(commands.send(stored ? order.with("covered-offsets").with("no-offset-gap") : order));
+            world.attempt(() -> applications.admin.deleteTopic(name));
+        } else if (role == Role.PAUSED) {
+            Operator.ok(operator.alter(Commands.EXCLUDE, null));
+            commands.send(Order.of(Command.RESUME, name));
+        }
+    }
+
+    private void failOver(CheckClusterMirrorResponse check, long checkedAtMs) {
+        facts.addAll(List.of(GREEN, GREEN + " with " + (stored ? mode : "an old node")));
+        List<String> topics = world.topics().stream()
+                .filter(name -> world.role(name).followsSource())
+                .toList();
+        world.cutAudit.expect(promise(check, checkedAtMs));
+        world.pipelines.delayFetches(CHECK_PAUSE_MS);
+        world.mirror.run(random.nextBoolean() ? 0 : random.nextInt(CHECK_PAUSE_MS));
+        noteSourceEnds(topics);
+        loseSource();
+        world.mirror.run(random.nextInt(20) == 0 ? LONG_OUTAGE_MS : random.nextInt(2 * CHECK_PAUSE_MS));
+
+        Operator.CliResult result = operator.cli("mirrors", "failover", MirrorWorld.MIRROR, "--topics", "all", "--yes");
+        world.simulated.note("RESULT", result.toString());
+        world.require(
+                result.exitCode() == 0 && topics.stream().allMatch(name -> world.role(name) == Role.WRITABLE),
+                Invariant.STORED_FAILOVER,
+                () -> "The failover ends with " + result + " after " + check);
+    }
+
+    void checkWrites() {
+        sourceEnds.forEach(this::checkWrite);
+    }
+
+    private CutAudit.Promise promise(CheckClusterMirrorResponse check, long checkedAtMs) {
+        long lagMs = Math.max(check.lagMs(), IDLE_MS);
+        boolean consistent = stored && mode.equals("consistent");
+        // The latest offsets are limited to what was copied at their sync.
+        long offsetsAgeMs =
+                check.offsetsAgeMs() + (stored && mode.equals("latest") ? lagMs : 0) + (consistent ? CUT_ROUND_MS : 0);
+        return new CutAudit.Promise(
+                checkedAtMs - Math.max(lagMs, consistent ? check.cut().ageMs() : 0),
+                checkedAtMs - offsetsAgeMs,
+                consistent);
+    }
+
+    private void noteSourceEnds(List<String> topics) {
+        for (String name : topics) {
+            for (int number = 0; number < world.mirror.topic(name).partitions(); number++) {
+                TopicPartition partition = new TopicPartition(name, number);
+                SourceLog log = world.sourceLog(partition);
+                sourceEnds.put(partition, log == null ? 0 : log.end);
+            }
+        }
+    }
+
+    /** The source refuses connections, or falls silent. */
+    private void loseSource() {
+        world.simulated.note("FAULT", "the source dies");
+        world.pipelines.pause();
+        if (random.nextInt(3) == 0) {
+            world.source.links().forEach(Network.Link::cut);
+        } else {
+            world.source.stopAll();
+        }
+    }
+
+    /** With a gap, a new record has an offset that no consumer of the source has seen. */
+    private void checkWrite(TopicPartition partition, long sourceEnd) {
+        long offset = applications.produce(partition.topic(), partition.partition());
+        world.require(
+                !stored || gap.equals("none") || offset >= sourceEnd,
+                Invariant.STORED_FAILOVER,
+                () -> partition + " continues at " + offset + " with the gap " + gap + ", but the source ended at "
+                        + sourceEnd);
+    }
+}
