@@ -344,16 +344,13 @@ class MirrorLifeIT extends OnScriptedSource {
     }
 
     @Test
-    void aStopDuringLogAlignmentNeedsForceAndThenNothingIsAppendedAnyMore() {
+    void aNewTopicStopsDuringItsAlignmentAndThenNothingIsAppendedAnyMore() {
         source.lie((node, api, request, honest) -> api == ApiKeys.LIST_OFFSETS ? null : honest);
         createMirror(topic.name);
         Eventually.succeeds(
                 SOON, () -> assertThat(operator.partitions(mirror, topic.name)).hasSize(2));
         becomes(0, p -> p.state().equals("LOG_ALIGNMENT"));
-        List<TopicResult> refused = operator.tell(PrivateApi.STOP_MIRROR_TOPICS, mirror, topic.name);
-        assertThat(refused).hasSize(1);
-        assertThat(refused.get(0).errorMessage()).contains("LOG_ALIGNMENT", "force");
-        operator.done(PrivateApi.STOP_MIRROR_TOPICS, mirror, topic.name, "force");
+        operator.done(PrivateApi.STOP_MIRROR_TOPICS, mirror, topic.name);
         source.honest();
         looks(3);
         assertThat(operator.partitions(mirror, topic.name))

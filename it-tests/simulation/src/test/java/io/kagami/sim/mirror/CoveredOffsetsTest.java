@@ -340,4 +340,20 @@ class CoveredOffsetsTest {
             assertThat(offset("app")).isEqualTo(5);
         });
     }
+
+    @Test
+    void aReceiptHasTheAgeOfItsOwnOffsetsAndNotThatOfTheStoredMode() {
+        simulate(1, () -> {
+            ok(world.operator.alter("failover.mode", "latest"));
+            outputLags();
+            world.run(20_000);
+
+            assertThat(world.operator
+                            .cli("mirrors", "failover", "m", "--topics", "all", "--covered-offsets", "--yes")
+                            .exitCode())
+                    .isZero();
+            assertThat(offset("app")).isEqualTo(5);
+            assertThat(Stops.receipt(world, "tin").offsetsAgeMs()).isBetween(23_000L, 30_000L);
+        });
+    }
 }

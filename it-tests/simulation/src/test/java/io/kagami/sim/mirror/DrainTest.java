@@ -137,7 +137,7 @@ class DrainTest {
             world.source.groups.committed.get("g").clear();
             world.run(70_000);
             assertThat(world.operator.describe().syncs().toString())
-                    .contains("without a DESCRIBE ACL")
+                    .contains("DESCRIBE on topic t0")
                     .doesNotContain("gone");
             world.source.metadataError = Errors.NONE;
             world.run(70_000);

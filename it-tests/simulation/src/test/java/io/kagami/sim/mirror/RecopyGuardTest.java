@@ -73,7 +73,7 @@ class RecopyGuardTest {
     }
 
     @Test
-    void aRecopyThatOvertakesAFailoverWithAGapIsNamedForTheOtherTopics() {
+    void aRecopyThatOvertakesAFailoverWithAGapSparesTheOtherTopics() {
         List<Notice> causes = new ArrayList<>();
         for (long delayMs : List.of(0, 2, 5, 10)) {
             MirrorWorld.simulate(1, 3, Map.of(), world -> {
@@ -85,11 +85,12 @@ class RecopyGuardTest {
                 world.run(delayMs);
                 world.operator.recover("t1", Permit.RECOPY);
                 world.await("the response to the failover", stop::isDone);
-                causes.addAll(Stops.result(stop.join(), "t0").causes());
+                assertThat(Stops.result(stop.join(), "t0").errorCode()).isZero();
+                causes.addAll(Stops.result(stop.join(), "t1").causes());
             });
         }
 
-        assertThat(causes).contains(StatusCode.RECOPY_BEGAN.of("t1")).doesNotContain(StatusCode.STOP_OF_RECOPY.of("m"));
+        assertThat(causes).contains(StatusCode.RECOPY_BEGAN.of("t1"));
     }
 
     @Test

@@ -441,7 +441,12 @@ public final class Receipts {
                 differences,
                 mirror.cluster().supports(Feature.RECEIPT_CODES));
         return new Draft(
-                draft.ofStop(topic, stoppedAtMs, partitions, cut, assessor.offsetsAgeMs(List.of(topic))),
+                draft.ofStop(
+                        topic,
+                        stoppedAtMs,
+                        partitions,
+                        cut,
+                        assessor.offsetsAgeMs(List.of(topic), syncs.covered()::ageMs)),
                 groups.bytes() + topic.partitions() * PARTITION_BYTES);
     }
 
