@@ -182,11 +182,6 @@ class ConsistentFailoverTest {
         assertThat(world.operator.receipts()).isNotEmpty().allMatch(receipt -> receipt.cut() == null);
     }
 
-    /** The cut does not keep retention from deleting what an application has yet to consume; the failover is then refused. */
-    private void keepInput() {
-        world.source.configs.get(Pipelines.INPUT).clear();
-    }
-
     @Test
     void theSourcesTailHasTheDroppedTransactionButNotTheKeptOne() {
         simulate(1, PipelineMix.steady(2, -1), () -> {
@@ -380,7 +375,6 @@ class ConsistentFailoverTest {
     void aPausedTopicHoldsRetentionBackUntilTheCutIsDiscarded() {
         simulate(1, PipelineMix.steady(2, 2_000), () -> {
             world.configs.put("failover.consistent.stall.ms", "20000");
-            keepInput();
             startWithCut();
             Operator.ok(world.operator.pause(Pipelines.CHANGELOG));
             world.run(2_000);
@@ -402,7 +396,6 @@ class ConsistentFailoverTest {
     @Test
     void aFailoverGoesBackToWhereAPausedTopicHasStoppedTheCut() {
         simulate(1, PipelineMix.steady(1, 2_000), () -> {
-            keepInput();
             startWithCut();
             Operator.ok(world.operator.pause(Pipelines.CHANGELOG));
             world.run(10_000);

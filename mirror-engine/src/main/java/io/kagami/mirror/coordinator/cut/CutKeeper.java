@@ -408,18 +408,22 @@ final class CutKeeper {
                                     releasesStarts ? Long.MAX_VALUE : sourceStarts.applyAsLong(at)))
                             .toList());
         }
+        Map<PartitionName, Long> input = stored.neededInput(mirror.config().cutStallMs());
         stored.topics()
                 .forEach((name, topic) -> holds.put(
                         topic.topicId(),
                         IntStream.range(0, topic.partitions().size())
-                                .mapToObj(number -> new CutHold(
-                                        topic.partition(number).stableOffset(),
-                                        topic.partition(number).endOffset(),
-                                        Math.min(
-                                                topic.partition(number).endOffset(),
-                                                sourceStarts.applyAsLong(new PartitionName(name, number)))))
+                                .mapToObj(number ->
+                                        holdOf(new PartitionName(name, number), topic.partition(number), input))
                                 .toList()));
         return holds;
+    }
+
+    private CutHold holdOf(PartitionName at, PartitionCut cut, Map<PartitionName, Long> input) {
+        return new CutHold(
+                cut.stableOffset(),
+                Math.min(cut.endOffset(), input.getOrDefault(at, Long.MAX_VALUE)),
+                Math.min(cut.endOffset(), sourceStarts.applyAsLong(at)));
     }
 
     /** Ends the session if it has passed the offset, and deletes the stored cut if that includes it. */

@@ -3,8 +3,10 @@ package io.kagami.mirror.coordinator.cut;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.coordinator.cut.CutRows.Header;
 import io.kagami.mirror.coordinator.cut.CutRows.TopicCut;
+import io.kagami.mirror.coordinator.cut.core.NeededInput;
 import io.kagami.mirror.coordinator.cut.core.ProvenCut;
 import io.kagami.mirror.core.Feature;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.cut.TopicStanding;
@@ -52,6 +54,8 @@ final class StoredCut {
     /** Without the header. */
     private final Map<String, ByteBuffer> rows = new TreeMap<>();
 
+    private final NeededInput input = new NeededInput();
+
     private boolean loaded;
     private boolean anyStored;
     private Header header;
@@ -98,6 +102,7 @@ final class StoredCut {
         atMs = header == null
                 ? 0
                 : mirror.executor().elapsedMs() - Math.abs(mirror.executor().nowMs() - header.atMs());
+        input.onStored(header == null ? List.of() : groups(), true, atMs);
         loaded = true;
     }
 
@@ -196,6 +201,11 @@ final class StoredCut {
         return CutRows.groups(rows);
     }
 
+    /** See {@link NeededInput}. The offsets have moved within this time before the cut. */
+    Map<PartitionName, Long> neededInput(long withinMs) {
+        return input.lowest(atMs - Math.min(withinMs, Long.MAX_VALUE / 2));
+    }
+
     /** Requires a cut. */
     long ageMs() {
         return mirror.executor().elapsedMs() - atMs;
@@ -265,6 +275,7 @@ final class StoredCut {
                 scope = hasStandings ? of : CutRows.scope(null);
                 producers = hasStandings ? cut.producersWithOffsets() : Set.of();
                 atMs = cut.atMs();
+                input.onStored(cut.offsets(), whole, atMs);
                 return true;
             });
         });

@@ -4,7 +4,7 @@ package io.kagami.mirror.core.cut;
  * How far one partition may be cleaned without invalidating the cut.
  *
  * @param compactionOffset compaction must not replace a record with one that a failover drops
- * @param retentionOffset a failover reads the log from here on
+ * @param retentionOffset a failover, or a transactional group after it, reads the log from here on
  * @param startOffset the source's log start offset as of the cut. Kafka Streams deletes its input as soon as it has committed it.
  */
 public record CutHold(long compactionOffset, long retentionOffset, long startOffset) {

@@ -100,7 +100,7 @@ final class Commits {
             TrackedLog log = logs.get(at);
             if (log != null) {
                 hasOffsets |= log.isOffsetsLog();
-                log.topic().transactional = true;
+                log.topic().onTransaction();
                 if (log.expectsMarkers()) {
                     commit.expectMarker();
                     chain(commit, log);
@@ -156,7 +156,7 @@ final class Commits {
     void onNewLog(TrackedLog log) {
         List<Commit> listing = absent.remove(log.at());
         if (listing != null) {
-            log.topic().transactional = true;
+            log.topic().onTransaction();
             listing.forEach(commit -> chain(commit, log));
         }
     }
@@ -180,7 +180,9 @@ final class Commits {
 
     /** No commit waits for the topic any more. */
     void onLeft(TrackedTopic topic) {
-        topic.transactional |= waiveAbsent(topic.name);
+        if (waiveAbsent(topic.name)) {
+            topic.onTransaction();
+        }
         waive(log -> log.topic() == topic);
         all().forEach(commit -> commit.removePieces(topic));
     }

@@ -276,16 +276,16 @@ public final class CutTracker {
     private void onInput(CutOffsets.Write input) {
         TrackedTopic topic = topics.get(input.key().at().topic());
         if (topic != null) {
-            topic.transactional = true;
+            topic.onTransaction();
             // The offset may be one of another topic with the same name.
-            if (topic.copying == Copying.GONE && topic.isInside()) {
+            if (topic.copying() == Copying.GONE && topic.isInside()) {
                 topics.leave(topic);
             }
         }
     }
 
     private void onPiece(TrackedLog log, Piece piece, List<CutOffsets.Write> writes) {
-        log.topic().transactional = true;
+        log.topic().onTransaction();
         if (piece.hasRecords()) {
             offsets.onRecords(log.onRecords(piece), writes);
         }
@@ -359,7 +359,7 @@ public final class CutTracker {
                     .forEach(found::add);
         }
         doubts.forEach((log, doubt) -> {
-            if (log.topic().copying.hasEnded()) {
+            if (log.topic().copying().hasEnded()) {
                 found.add(log);
             }
             doubt.inputs().stream()
@@ -369,7 +369,8 @@ public final class CutTracker {
         if (!aboveFloor && floor != null) {
             logs.values().stream()
                     .filter(log -> !log.isAwaited() && isBelowFloor(log))
-                    .filter(log -> log.topic().copying.hasEnded() || !log.topic().transactional || floor.end(log) < 0)
+                    .filter(log ->
+                            log.topic().copying().hasEnded() || !log.topic().isTransactional() || floor.end(log) < 0)
                     .forEach(found::add);
         }
         return found.stream();
@@ -585,7 +586,7 @@ public final class CutTracker {
     public Set<PartitionName> absentPartitions() {
         return commits.absent().stream()
                 .filter(at -> topics.get(at.topic()) == null
-                        || !topics.get(at.topic()).copying.hasEnded())
+                        || !topics.get(at.topic()).copying().hasEnded())
                 .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
@@ -601,9 +602,9 @@ public final class CutTracker {
         return logs.values().stream()
                 .filter(log -> log.scannedOffset() < barrier.end(log))
                 .filter(log -> log.isAwaited()
-                        || (log.topic().transactional
+                        || (log.topic().isTransactional()
                                 && !log.topic().isOutside()
-                                && !log.topic().copying.hasEnded()))
+                                && !log.topic().copying().hasEnded()))
                 .toList();
     }
 

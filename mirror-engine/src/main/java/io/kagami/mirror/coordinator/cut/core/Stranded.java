@@ -61,7 +61,7 @@ final class Stranded {
 
     private boolean hasEnded(PartitionName at) {
         TrackedTopic topic = topics.get(at.topic());
-        return topic != null && topic.isInside() && topic.copying.hasEnded();
+        return topic != null && topic.isInside() && topic.copying().hasEnded();
     }
 
     /** Whether the input can never become stable. */
@@ -94,13 +94,13 @@ final class Stranded {
     List<TrackedTopic> review(Barrier last, boolean aboveFloor) {
         List<TrackedTopic> costly = new ArrayList<>();
         for (TrackedTopic topic : topics.all()) {
-            List<Commit> commits = topic.copying.hasEnded() ? byTopic.get(topic) : null;
+            List<Commit> commits = topic.copying().hasEnded() ? byTopic.get(topic) : null;
             if (commits == null) {
-                topic.strandedAt = null;
+                topic.onStranded(null);
                 continue;
             }
-            if (topic.strandedAt == null && last != null && commits.get(0).number() < last.completeCommits()) {
-                topic.strandedAt = last;
+            if (topic.strandedAt() == null && last != null && commits.get(0).number() < last.completeCommits()) {
+                topic.onStranded(last);
             }
             if (!aboveFloor || isCostly(topic, commits)) {
                 costly.add(topic);
@@ -130,12 +130,12 @@ final class Stranded {
 
     /** Whether a failover would drop more than when the first commit was stranded. */
     private static boolean hasGrown(TrackedTopic topic, List<Commit> commits, Set<TrackedLog> held) {
-        Barrier since = topic.strandedAt;
+        Barrier since = topic.strandedAt();
         return since != null
                 && (commits.stream().anyMatch(commit -> commit.number() >= since.commits())
                         || held.stream()
                                 .anyMatch(log ->
-                                        !log.topic().copying.hasEnded() && log.scannedOffset() > since.end(log)));
+                                        !log.topic().copying().hasEnded() && log.scannedOffset() > since.end(log)));
     }
 
     /** Whether the group may be unable to compute the dropped output again. */

@@ -122,7 +122,7 @@ final class TrackedLog {
     }
 
     boolean isCaughtUp() {
-        return caughtUp && topic.copying == Copying.ACTIVE;
+        return caughtUp && topic.copying() == Copying.ACTIVE;
     }
 
     void onResumed() {
@@ -137,7 +137,7 @@ final class TrackedLog {
 
     /** Whether its part of the cut may lack something that it had at the barrier. */
     boolean isBehind(Barrier barrier) {
-        long required = topic.copying == Copying.GONE ? sourceEnd : barrier.end(this);
+        long required = topic.copying() == Copying.GONE ? sourceEnd : barrier.end(this);
         return required < 0 || end() < required;
     }
 

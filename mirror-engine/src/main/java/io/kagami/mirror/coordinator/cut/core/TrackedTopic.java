@@ -17,17 +17,60 @@ final class TrackedTopic {
     /** By partition. They are replaced when the topic leaves, and when it begins to enter. */
     final List<TrackedLog> logs = new ArrayList<>(1);
 
-    Phase phase;
-    Copying copying = Copying.ACTIVE;
-    boolean transactional;
-    /** See {@link TrackedTopics#onPrepared}. */
-    boolean prepared;
-    /** The first barrier after it has stranded a commit, or null. */
-    Barrier strandedAt;
+    private Phase phase;
+    private Copying copying = Copying.ACTIVE;
+    private boolean transactional;
+    private boolean prepared;
+    private Barrier strandedAt;
 
     TrackedTopic(String name, Phase phase) {
         this.name = name;
         this.phase = phase;
+    }
+
+    Phase phase() {
+        return phase;
+    }
+
+    void moveTo(Phase next) {
+        phase = next;
+        prepared = false;
+    }
+
+    Copying copying() {
+        return copying;
+    }
+
+    /** Barriers wait for its logs only once they have caught up again. */
+    void onCopying(Copying next) {
+        copying = next;
+        logs.forEach(TrackedLog::onResumed);
+    }
+
+    boolean isTransactional() {
+        return transactional;
+    }
+
+    void onTransaction() {
+        transactional = true;
+    }
+
+    /** See {@link TrackedTopics#onPrepared}. */
+    boolean isPrepared() {
+        return prepared;
+    }
+
+    void onPrepared() {
+        prepared = true;
+    }
+
+    /** The first barrier after it has stranded a commit, or null. */
+    Barrier strandedAt() {
+        return strandedAt;
+    }
+
+    void onStranded(Barrier since) {
+        strandedAt = since;
     }
 
     boolean isInside() {

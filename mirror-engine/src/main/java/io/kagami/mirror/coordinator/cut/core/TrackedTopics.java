@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
 
 /**
  * The topics of a {@link CutTracker}, which join and leave while it runs. Leaving is always safe: it removes conditions from the rules, and the cut
- * then claims nothing about the topic. No method but {@link #onCopying} may be called between the request for a scan and its result.
+ * then claims nothing about the topic. The topics must not be changed between the request for a scan and its result.
  */
 public final class TrackedTopics {
     private final Map<String, TrackedTopic> topics = new LinkedHashMap<>();
@@ -96,8 +96,7 @@ public final class TrackedTopics {
             indexes.clear(log.index());
         }
         topic.logs.clear();
-        topic.phase = phase;
-        topic.prepared = false;
+        topic.moveTo(phase);
         while (topic.logs.size() < partitions) {
             addLog(topic, Origin.LATE);
         }
@@ -150,29 +149,28 @@ public final class TrackedTopics {
 
     /** An earlier tracker has seen a transaction in the topic. */
     public void onTransactional(String name) {
-        topics.get(name).transactional = true;
+        topics.get(name).onTransaction();
     }
 
     public void onCopying(String name, Copying copying) {
         TrackedTopic topic = topics.get(name);
-        if (topic.copying == copying) {
+        if (topic.copying() == copying) {
             return;
         }
-        if (topic.copying == Copying.GONE) {
+        if (topic.copying() == Copying.GONE) {
             // Its offset commits were ignored meanwhile.
             offsets.removeTopic(name);
             leave(topic);
-        } else if (topic.phase == Phase.ENTERING) {
+        } else if (topic.phase() == Phase.ENTERING) {
             leave(topic);
         }
-        topic.copying = copying;
-        topic.logs.forEach(TrackedLog::onResumed);
+        topic.onCopying(copying);
         version++;
     }
 
     boolean isGone(PartitionName at) {
         TrackedTopic topic = topics.get(at.topic());
-        return topic != null && topic.copying == Copying.GONE;
+        return topic != null && topic.copying() == Copying.GONE;
     }
 
     public boolean isOutside(String name) {
@@ -202,8 +200,8 @@ public final class TrackedTopics {
     /** Since its {@link #enter}, the brokers have confirmed the topic's holds, and {@link #onFetched} has been given all groups. */
     public void onPrepared(String name) {
         TrackedTopic topic = topics.get(name);
-        topic.prepared = true;
-        if (topic.phase == Phase.ENTERING) {
+        topic.onPrepared();
+        if (topic.phase() == Phase.ENTERING) {
             topic.logs.forEach(log -> doubt(log).renew());
         }
     }
@@ -211,7 +209,7 @@ public final class TrackedTopics {
     /** A group's offsets in topics that have joined. One that seems new can have earlier offsets, if the principal could not describe it before. */
     public void onFetched(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending) {
         Predicate<PartitionName> entering =
-                at -> logs.containsKey(at) && logs.get(at).topic().phase == Phase.ENTERING;
+                at -> logs.containsKey(at) && logs.get(at).topic().phase() == Phase.ENTERING;
         Map<PartitionName, GroupPosition> earlier = new HashMap<>(committed);
         earlier.keySet().removeIf(entering.negate());
         Set<PartitionName> withheld = pending.stream().filter(entering).collect(Collectors.toSet());
@@ -224,11 +222,11 @@ public final class TrackedTopics {
     /** Takes the topics into the cut about which nothing is assumed any more. */
     void finishEntering() {
         for (TrackedTopic topic : topics.values()) {
-            if (topic.phase == Phase.ENTERING
-                    && topic.prepared
+            if (topic.phase() == Phase.ENTERING
+                    && topic.isPrepared()
                     && topic.logs.stream().noneMatch(doubts::containsKey)
                     && offsets.isComplete(at -> at.topic().equals(topic.name))) {
-                topic.phase = Phase.INSIDE;
+                topic.moveTo(Phase.INSIDE);
                 onChanged(topic);
             }
         }
@@ -249,8 +247,8 @@ public final class TrackedTopics {
                 }
                 cuts.put(topic.name, partitions);
             }
-            if (place != Place.CURRENT || topic.transactional) {
-                standings.put(topic.name, new TopicStanding(place, topic.transactional));
+            if (place != Place.CURRENT || topic.isTransactional()) {
+                standings.put(topic.name, new TopicStanding(place, topic.isTransactional()));
             }
         }
         if (!changed.isEmpty()) {

@@ -2,6 +2,7 @@ package io.kagami.mirror.coordinator.cut.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.group.GroupPosition;
@@ -191,5 +192,76 @@ class CutRulesTest extends Script {
         Set<Long> ids = producers.ids();
         assertThat(List.of(ids.size(), ids.contains(0L), ids.contains(1L)))
                 .isEqualTo(List.of(OffsetProducers.MAX, true, false));
+    }
+
+    @Test
+    void retentionWaitsForTheTransactionalOffsetsThatMove() {
+        NeededInput input = new NeededInput();
+        GroupOffsets other = new GroupOffsets("other", "a", true, Map.of(0, position(8)));
+        input.onStored(List.of(new GroupOffsets("g", "a", true, Map.of(0, position(1), 1, position(2)))), true, 10);
+        input.onStored(List.of(new GroupOffsets("g", "a", true, Map.of(0, position(5), 1, position(2)))), false, 20);
+        input.onStored(List.of(other, new GroupOffsets("plain", "a", false, Map.of(0, position(0)))), false, 20);
+        assertThat(input.lowest(9)).isEqualTo(Map.of(A, 5L, new PartitionName("a", 1), 2L));
+        assertThat(input.lowest(10)).isEqualTo(Map.of(A, 5L));
+        input.onStored(List.of(other), true, 30);
+        assertThat(input.lowest(0)).isEqualTo(Map.of(A, 8L));
+    }
+
+    @Test
+    void theFloorFollowsTheFirstScans() {
+        assertThat(round()).isFalse();
+        assertThat(tracker.scannedOffset(A)).isZero();
+        log(A).end = 3;
+        assertThat(round()).isTrue();
+        assertThat(tracker.scannedOffset(A)).isEqualTo(3);
+    }
+
+    @Test
+    void aCountThatHasBegunBelowTheFloorNeedsNoFurtherAnchor() {
+        bumps = false;
+        send(9, C);
+        transact(1, A);
+        complete(2);
+        state(3, Step.INITIALIZED);
+        settle();
+        assertThat(tracker.size()).isEqualTo(4);
+        anchors = false;
+        transact(1, A);
+        transact(4, B);
+        round();
+        assertWaits(StatusCode.CUT_WAITS_FOR_TRANSACTIONS, "c-0");
+
+        anchors = true;
+        mark(9, false, C);
+        assertCurrent();
+        assertThat(tracker.size()).isEqualTo(2);
+    }
+
+    @Test
+    void onlyDeletedInputAboveAKeptOffsetPreventsACut() {
+        log(A).end = 9;
+        process(1, A, 4);
+        settle();
+        log(A).start = 4;
+        assertThat(round()).isTrue();
+        log(A).start = 5;
+        assertThat(round()).isFalse();
+        assertThat(round()).isTrue();
+    }
+
+    @Test
+    void noMergedBarrierLosesItsPlainCommits() {
+        settle();
+        lag(A);
+        log(A).end++;
+        for (int i = 0; i < 100; i++) {
+            tracker.onShareOffsets("s" + i, Map.of(B, position(1)));
+            tracker.onShareOffsets("s" + i, Map.of(B, position(2)));
+            round();
+        }
+        assertThat(tracker.size()).isEqualTo(101);
+        catchUp(A);
+        round();
+        assertThat(rows).hasSize(100);
     }
 }

@@ -176,4 +176,37 @@ class DoubtTest extends Script {
         log(A).truncations = Cuts.NONE.with(0, 1);
         assertEnded(StatusCode.CUT_LOG_TRUNCATED);
     }
+
+    @Test
+    void furtherMissingRecordsRaiseTheFloor() {
+        log(A).end = 3;
+        round();
+        log(A).end = 10;
+        log(A).limit = 5;
+        log(A).sparse = true;
+        settle();
+        log(A).end = 20;
+        log(A).limit = 15;
+        log(A).sparse = true;
+        settle();
+        assertThat(stable(A)).isEqualTo(3);
+        TrackedLog frozen = topics.logs().get(A);
+        assertThat(List.of(frozen.stable(), frozen.end())).isEqualTo(List.of(3L, 3L));
+    }
+
+    @Test
+    void aGapKeepsThePiecesWhoseCommitsWereNotReadYet() {
+        readsStates = false;
+        transact(1, A, B);
+        round();
+        assertThat(topics.commits().resolvedOffset(topics.logs().get(A))).isEqualTo(1);
+        log(C).end = 5;
+        log(A).skipped = true;
+        round();
+        assertThat(topics.commits().resolvedOffset(topics.logs().get(C))).isEqualTo(5);
+        readsStates = true;
+        settle();
+        assertCurrent();
+        assertThat(List.of(stable(A), stable(B))).isEqualTo(List.of(2L, 2L));
+    }
 }

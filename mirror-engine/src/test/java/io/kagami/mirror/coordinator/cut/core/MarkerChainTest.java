@@ -139,4 +139,33 @@ class MarkerChainTest {
 
         assertThat(resolve(true)).isFalse();
     }
+
+    @Test
+    void theBoundsOfALaterMarkerDecideTheEarlierOnes() {
+        Commit first = commit(10, false);
+        Commit second = commit(12, false);
+        TrackedPiece earlier = marker(3);
+        TrackedPiece one = marker(5);
+        TrackedPiece two = marker(7);
+        assertThat(chain.hasStart()).isFalse();
+        assertThat(chain.firstUnresolvedOffset()).isEqualTo(3);
+        anchor(14, 100, 14);
+
+        assertThat(resolve(false)).isTrue();
+        assertThat(List.of(unmatched, first.pieces(), second.pieces()))
+                .isEqualTo(List.of(List.of(earlier), List.of(one), List.of(two)));
+        assertThat(earlier.isAmbiguous()).isFalse();
+        assertThat(chain.hasStart()).isTrue();
+        assertThat(chain.firstUnresolvedOffset()).isEqualTo(Long.MAX_VALUE);
+    }
+
+    @Test
+    void theCountGoesOnWithoutAnchors() {
+        for (int i = 1; i <= 3; i++) {
+            Commit commit = commit(10L * i, false);
+            TrackedPiece piece = marker(5L * i);
+            assertThat(chain.resolve(anchors, false, true, unmatched::add)).isTrue();
+            assertThat(commit.pieces()).containsExactly(piece);
+        }
+    }
 }

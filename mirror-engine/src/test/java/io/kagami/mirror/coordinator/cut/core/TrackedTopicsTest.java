@@ -319,4 +319,37 @@ class TrackedTopicsTest extends Script {
         assertCurrent();
         assertTorn(A);
     }
+
+    @Test
+    void aTopicThatLeavesChangesNothingForTheOthers() {
+        commitPlain("g", B, 0);
+        settle();
+        lag(B);
+        transact(1, B);
+        transact(2, C, NEW);
+        round();
+        topics.remove("a");
+        topics.addOutside("old", 1);
+        settle();
+        assertThat(List.of(stable(C), offset("g", B))).isEqualTo(List.of(0L, 0L));
+        assertThat(standing(OLD)).isEqualTo(new TopicStanding(Place.OUTSIDE, false));
+
+        catchUp(B);
+        topics.addNew("new", 1);
+        assertCurrent();
+        assertThat(cut.offsets()).isEmpty();
+        assertThat(topics.logs()).containsOnlyKeys(B, C, NEW, OLD, OFFSETS);
+        assertThat(topics.logs().values()).allMatch(log -> log.index() < 5);
+    }
+
+    @Test
+    void aNewTopicWaitsForTheMarkerOfACommitThatIsUnderWay() {
+        topics.addNew("new", 1);
+        send(1, NEW);
+        prepare(1, NEW);
+        settle();
+        complete(1, NEW);
+        assertCurrent();
+        assertThat(stable(NEW)).isEqualTo(2);
+    }
 }
