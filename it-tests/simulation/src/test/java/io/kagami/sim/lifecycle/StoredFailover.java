@@ -27,8 +27,6 @@ final class StoredFailover {
     private static final int CHECK_PAUSE_MS = 1_500;
     /** The check counts a partition as lag 0 for two fetch waits and a second after its last measurement. */
     private static final long IDLE_MS = 2_000;
-    /** The cut has the commits without a transaction that its previous round has read. */
-    private static final long CUT_ROUND_MS = 1_000;
     /** Longer than the minute of copied records that a stored choice may discard. The outage itself must not count towards that. */
     private static final int LONG_OUTAGE_MS = 70_000;
 
@@ -150,8 +148,7 @@ final class StoredFailover {
         long lagMs = Math.max(check.lagMs(), IDLE_MS);
         boolean consistent = stored && mode.equals("consistent");
         // The latest offsets are limited to what was copied at their sync.
-        long offsetsAgeMs =
-                check.offsetsAgeMs() + (stored && mode.equals("latest") ? lagMs : 0) + (consistent ? CUT_ROUND_MS : 0);
+        long offsetsAgeMs = check.offsetsAgeMs() + (stored && mode.equals("latest") ? lagMs : 0);
         return new CutAudit.Promise(
                 checkedAtMs - Math.max(lagMs, consistent ? check.cut().ageMs() : 0),
                 checkedAtMs - offsetsAgeMs,

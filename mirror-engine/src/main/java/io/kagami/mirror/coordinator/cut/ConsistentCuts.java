@@ -307,6 +307,11 @@ public final class ConsistentCuts {
         return topic.role().lastStop().isConsistent() && reached(topic, 0).isEmpty();
     }
 
+    /** The age of the oldest group offsets in the stored cut, which has this age. */
+    public long offsetsAgeMs(long cutAgeMs) {
+        return cutAgeMs + stored.header().map(CutRows.Header::plainLagMs).orElse(0L);
+    }
+
     public void close() {
         keeper.close();
     }

@@ -37,6 +37,7 @@ final class CutRows {
      * @param applied whether a failover has set the group offsets, after which no coordinator may set them again
      * @param problem why that failover has missed the cut; empty if it has not
      * @param groupsUnset the groups whose offsets it has deleted; empty if there are none
+     * @param plainLagMs see {@link ProvenCut#plainLagMs}; earlier releases omit and ignore it
      */
     record Header(
             long atMs,
@@ -45,20 +46,21 @@ final class CutRows {
             long checksum,
             boolean applied,
             String problem,
-            String groupsUnset) {
+            String groupsUnset,
+            long plainLagMs) {
         Header applied(String unset) {
-            return new Header(atMs, counted, groupFilter, checksum, true, problem, unset);
+            return new Header(atMs, counted, groupFilter, checksum, true, problem, unset, plainLagMs);
         }
 
         /** The first reason stays. Once all partitions have reached the cut, a later doubt changes nothing. */
         Header missed(String why) {
             return applied || isMissed()
                     ? this
-                    : new Header(atMs, counted, groupFilter, checksum, false, why, groupsUnset);
+                    : new Header(atMs, counted, groupFilter, checksum, false, why, groupsUnset, plainLagMs);
         }
 
         Header unused() {
-            return new Header(atMs, counted, groupFilter, checksum, false, "", "");
+            return new Header(atMs, counted, groupFilter, checksum, false, "", "", plainLagMs);
         }
 
         /** Whether it has the outcome of a failover. */
@@ -105,7 +107,8 @@ final class CutRows {
                 .int64(header.checksum())
                 .flag(header.applied())
                 .text(header.problem())
-                .text(header.groupsUnset()));
+                .text(header.groupsUnset())
+                .int64(header.plainLagMs()));
     }
 
     static Header header(ByteBuffer row) {
@@ -117,7 +120,8 @@ final class CutRows {
                 in.getLong(),
                 in.get() != 0,
                 RowCodec.readText(in),
-                RowCodec.readText(in));
+                RowCodec.readText(in),
+                in.hasRemaining() ? in.getLong() : 0);
     }
 
     static ByteBuffer bytes(TopicCut topic) {

@@ -48,6 +48,9 @@ final class StoredCut {
     /** How often the time of a cut is stored while nothing else changes. */
     private static final long IDLE_MS = 10_000;
 
+    /** The lag of plain offsets is rounded up, so that its jitter causes no write. */
+    private static final long LAG_STEP_MS = 200;
+
     private final MirrorContext mirror;
     private final Flow flow;
     private final Flow.Gate turns;
@@ -264,9 +267,17 @@ final class StoredCut {
             }
             long wallMs = mirror.executor().nowMs() - (mirror.executor().elapsedMs() - cut.atMs());
             Header stamped = new Header(
-                    wallMs, cut.counted(), groupFilter, checksum + growth(changes, StoredCut::checksum), false, "", "");
+                    wallMs,
+                    cut.counted(),
+                    groupFilter,
+                    checksum + growth(changes, StoredCut::checksum),
+                    false,
+                    "",
+                    "",
+                    (cut.plainLagMs() + LAG_STEP_MS - 1) / LAG_STEP_MS * LAG_STEP_MS);
             boolean idle = !whole
                     && changes.isEmpty()
+                    && cut.plainLagMs() <= header.plainLagMs()
                     && header.counted() == cut.counted()
                     && Math.abs(wallMs - header.atMs()) < IDLE_MS;
             return (idle ? CompletableFuture.completedFuture(null) : write(stamped, changes)).thenApply(done -> {

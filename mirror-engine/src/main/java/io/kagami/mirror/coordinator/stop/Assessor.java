@@ -262,7 +262,7 @@ public final class Assessor {
         FailoverChoice.Mode mode = mirror.config().failover().mode();
         CutStatus cut = mode == FailoverChoice.Mode.CONSISTENT ? cuts.status() : null;
         if (cut != null && cut.isProven()) {
-            return offsetsAgeMs(topics, topic -> Optional.of(cut.ageMs()));
+            return offsetsAgeMs(topics, topic -> Optional.of(cuts.offsetsAgeMs(cut.ageMs())));
         }
         return offsetsAgeMs(
                 topics, mode == FailoverChoice.Mode.LATEST ? topic -> Optional.empty() : syncs.covered()::ageMs);

@@ -446,7 +446,9 @@ public final class Receipts {
                         stoppedAtMs,
                         partitions,
                         cut,
-                        assessor.offsetsAgeMs(List.of(topic), syncs.covered()::ageMs)),
+                        cut == null
+                                ? assessor.offsetsAgeMs(List.of(topic), syncs.covered()::ageMs)
+                                : Long.valueOf(assessor.cuts().offsetsAgeMs(cut.ageMs()))),
                 groups.bytes() + topic.partitions() * PARTITION_BYTES);
     }
 

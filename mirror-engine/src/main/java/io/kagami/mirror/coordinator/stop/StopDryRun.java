@@ -314,7 +314,7 @@ final class StopDryRun {
                 ? assessor.offsetsAgeMs(
                         List.of(topic),
                         each -> Optional.ofNullable(forecast.offsets().agesMs().get(each.name())))
-                : Long.valueOf(cut.ageMs());
+                : Long.valueOf(assessor.cuts().offsetsAgeMs(cut.ageMs()));
         if (offsetsAgeMs != null && !drain) {
             facts.add(ReceiptText.offsetsAge(offsetsAgeMs));
         }

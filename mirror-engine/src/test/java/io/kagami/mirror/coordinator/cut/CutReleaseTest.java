@@ -87,6 +87,7 @@ class CutReleaseTest {
                 topics -> CompletableFuture.completedFuture(new StatusSnapshot(Map.of("t", statuses), List.of())));
         ProvenCut cut = new ProvenCut(
                 0,
+                0,
                 false,
                 Map.of("t", List.of(PartitionCut.EMPTY, PartitionCut.EMPTY)),
                 List.of(new GroupOffsets("g", "t", true, Map.of())),

@@ -23,11 +23,15 @@ class CutRowsTest {
 
     @Test
     void header() {
-        CutRows.Header header = new CutRows.Header(1, true, "f", 2, false, "p", "");
+        CutRows.Header header = new CutRows.Header(1, true, "f", 2, false, "p", "", 3);
 
         assertThat(hex(CutRows.bytes(header)))
-                .isEqualTo("0000000000000001" + "01" + "0166" + "0000000000000002" + "00" + "0170" + "00");
+                .isEqualTo("0000000000000001" + "01" + "0166" + "0000000000000002" + "00" + "0170" + "00"
+                        + "0000000000000003");
         assertThat(CutRows.header(CutRows.bytes(header))).isEqualTo(header);
+        ByteBuffer ofFormat8 = CutRows.bytes(header);
+        assertThat(CutRows.header(ofFormat8.limit(ofFormat8.limit() - Long.BYTES)))
+                .isEqualTo(new CutRows.Header(1, true, "f", 2, false, "p", "", 0));
     }
 
     @Test

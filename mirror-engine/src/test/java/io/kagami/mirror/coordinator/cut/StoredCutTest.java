@@ -63,7 +63,7 @@ class StoredCutTest {
     private ProvenCut cut(long endOffset, GroupOffsets... groups) {
         PartitionCut partition = new PartitionCut(0, endOffset, endOffset, List.of(), List.of(), null);
         return new ProvenCut(
-                loop.elapsedMs(), false, Map.of("t", List.of(partition)), List.of(groups), Map.of(), Set.of());
+                loop.elapsedMs(), 0, false, Map.of("t", List.of(partition)), List.of(groups), Map.of(), Set.of());
     }
 
     private boolean replace(boolean whole, long endOffset, GroupOffsets... groups) {
@@ -99,6 +99,7 @@ class StoredCutTest {
     private boolean replace(boolean whole, Place place, boolean transactional) {
         List<PartitionCut> part = List.of(PartitionCut.EMPTY);
         ProvenCut cut = new ProvenCut(
+                0,
                 0,
                 false,
                 place == Place.OUTSIDE ? Map.of("t", part) : Map.of("t", part, "u", part),

@@ -14,6 +14,8 @@ final class Barrier {
 
     private final long number;
     private final long readAtMs;
+    /** It and the earlier barriers have all plain commits from before this time. */
+    private final long plainAtMs;
     /** The number of commits that were known before it. */
     private final long commits;
     /** The first so many of them were complete. */
@@ -33,7 +35,9 @@ final class Barrier {
             long completeCommits,
             SourceEnds read,
             Collection<TrackedLog> logs,
-            Map<CutOffsets.Key, CutOffsets.Write> plainCommits) {
+            Map<CutOffsets.Key, CutOffsets.Write> plainCommits,
+            long plainAtMs) {
+        this.plainAtMs = plainAtMs;
         this.number = number;
         this.readAtMs = read.readAtMs();
         this.commits = commits;
@@ -63,6 +67,10 @@ final class Barrier {
 
     long readAtMs() {
         return readAtMs;
+    }
+
+    long plainAtMs() {
+        return plainAtMs;
     }
 
     long commits() {

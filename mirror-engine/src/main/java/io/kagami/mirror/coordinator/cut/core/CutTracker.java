@@ -174,7 +174,8 @@ public final class CutTracker {
                 commits.first(commit -> !commit.isComplete()),
                 ends,
                 logs.values(),
-                caughtUp ? offsets.takePlain() : new HashMap<>());
+                caughtUp ? offsets.takePlain() : new HashMap<>(),
+                barriers.isEmpty() ? ends.readAtMs() : plainAtMs(barriers.get(barriers.size() - 1)));
         if (floor == null) {
             floor = barrier;
         }
@@ -194,6 +195,14 @@ public final class CutTracker {
             barriers.remove(densest);
         }
         return Optional.empty();
+    }
+
+    /** The next barrier takes the plain commits that were read in the round of the previous one. */
+    private long plainAtMs(Barrier previous) {
+        boolean complete = caughtUp
+                && logs.values().stream()
+                        .noneMatch(log -> log.isOffsetsLog() && log.scannedOffset() < previous.end(log));
+        return complete ? previous.readAtMs() : previous.plainAtMs();
     }
 
     /** -1 before the log's first scan. */

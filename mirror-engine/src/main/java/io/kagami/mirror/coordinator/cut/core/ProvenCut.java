@@ -11,6 +11,7 @@ import java.util.Set;
  * A consistent cut.
  *
  * @param atMs it includes all that consumers could read on the source at this time, on the monotonic clock, in the topics that are current
+ * @param plainLagMs the offsets of groups without transactions can be this much older
  * @param counted whether it relies on counting the markers of transaction version 1
  * @param topics by name, those that are not outside, each with a list by partition
  * @param offsets all of them, or those that have changed since the previous cut
@@ -19,6 +20,7 @@ import java.util.Set;
  */
 public record ProvenCut(
         long atMs,
+        long plainLagMs,
         boolean counted,
         Map<String, List<PartitionCut>> topics,
         List<GroupOffsets> offsets,

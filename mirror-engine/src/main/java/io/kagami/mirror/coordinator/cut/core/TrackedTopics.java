@@ -257,6 +257,7 @@ public final class TrackedTopics {
         }
         return new ProvenCut(
                 admitted.readAtMs(),
+                admitted.readAtMs() - admitted.plainAtMs(),
                 commits.isCounted(),
                 cuts,
                 offsets.take(whole, topic -> cuts.getOrDefault(topic, List.of()).size()),

@@ -63,10 +63,7 @@ public record ReceiptDraft(
         return Consequence.of(difference) == Consequence.LOSES ? difference.cause() : difference.text();
     }
 
-    /**
-     * @param cut null unless the failover has reached it
-     * @param offsetsAgeMs applies without a cut
-     */
+    /** @param cut null unless the failover has reached it */
     public Receipt ofStop(
             LocalTopic topic, long stoppedAtMs, List<Partition> partitions, Receipt.Cut cut, Long offsetsAgeMs) {
         long cutAtMs = cut == null ? Long.MAX_VALUE : stoppedAtMs - cut.ageMs();
@@ -92,7 +89,7 @@ public record ReceiptDraft(
                 groups.rows(),
                 all.stream().map(ReceiptDraft::text).toList(),
                 groups.omitted(),
-                cut == null ? offsetsAgeMs : Long.valueOf(cut.ageMs()),
+                offsetsAgeMs,
                 false,
                 cut,
                 cutMissed,

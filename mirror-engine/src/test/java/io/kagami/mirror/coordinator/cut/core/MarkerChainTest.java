@@ -45,7 +45,7 @@ class MarkerChainTest {
                 0,
                 Map.of(log.at(), new SourceEnds.End(1, logEnd)),
                 Map.of(0, new SourceEnds.Bracket(2, statesBefore, -1, -1, statesAfter)));
-        anchors.add(new Barrier(anchors.size(), 0, 0, ends, List.of(log), new HashMap<>()));
+        anchors.add(new Barrier(anchors.size(), 0, 0, ends, List.of(log), new HashMap<>(), 0));
     }
 
     private boolean resolve(boolean fromStart) {

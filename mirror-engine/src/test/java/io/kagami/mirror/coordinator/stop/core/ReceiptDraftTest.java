@@ -104,7 +104,7 @@ class ReceiptDraftTest {
                         PartitionReceipt::msBehind,
                         PartitionReceipt::remark)
                 .containsExactly(40L, 3L, 2_000L, null);
-        assertThat(receipt.offsetsAgeMs()).isEqualTo(2_000);
+        assertThat(receipt.offsetsAgeMs()).isEqualTo(5);
         assertThat(ReceiptText.line(receipt)).contains("the lag was 3 ", "37 mirrored offsets truncated and salvaged");
 
         Receipt duringUpgrade = new ReceiptDraft("m", "source", ReceiptGroups.of(List.of()), List.of(SHARE), false)
