@@ -63,6 +63,9 @@ public final class CutAudit {
     /** The names that the mirror has had, or that its filters have left out at some time. */
     private final Set<String> accountedFor = new HashSet<>();
 
+    /** The topics that were paused or excluded at some time. */
+    private final Set<String> paused = new HashSet<>();
+
     /** Whether {@code topics.include} has always selected new topics. */
     private boolean selectsAll = true;
 
@@ -171,6 +174,9 @@ public final class CutAudit {
             TopicImage topic = image.topics().get(name);
             if (topic != null) {
                 accountedFor.add(name);
+                if (topic.role().isPaused()) {
+                    paused.add(name);
+                }
             }
             boolean follows = topic == null || topic.mirrored();
             if (!Boolean.FALSE.equals(mirrored.put(name, follows)) && !follows) {
@@ -307,6 +313,12 @@ public final class CutAudit {
     }
 
     private void judgePromise(Stop stop, Verdicts verdicts) {
+        Pipelines.PARTITIONS.stream()
+                .filter(stop::omits)
+                .forEach(partition -> world.auditor.require(
+                        paused.contains(partition.topic()),
+                        Invariant.STORED_FAILOVER,
+                        () -> "The cut omits " + partition.topic() + ", which was mirrored all the time"));
         List<Unit.Output> lost =
                 verdicts.lostBefore(stop.promise.recordsUntilMs()).toList();
 

@@ -105,12 +105,11 @@ final class LifecycleSwarm {
         Health.awaitRecovery(world.simulated);
         commands.awaitIdle();
         liftThrottle();
-        if (failover.run()) {
-            traffic.hold();
-            world.cutAudit.readBack();
-            LifecycleWorld.TOPICS.forEach(this::check);
-            failover.checkWrites();
-        }
+        failover.run();
+        traffic.hold();
+        world.cutAudit.readBack();
+        LifecycleWorld.TOPICS.forEach(this::check);
+        failover.checkWrites();
         return Stream.concat(cutFacts().stream(), failover.facts.stream()).toList();
     }
 

@@ -39,7 +39,7 @@ class LifecycleSwarmTest {
             System.out.println(tally);
         }
         if (!Seeds.chosen()) {
-            assertThat(tally.counts().get(StoredFailover.GREEN)).isGreaterThan(STORED_SEEDS / 2);
+            assertThat(tally.counts()).containsKey(Fact.CUT.name());
         }
     }
 

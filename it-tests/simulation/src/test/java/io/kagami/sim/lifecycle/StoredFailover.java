@@ -1,6 +1,7 @@
 package io.kagami.sim.lifecycle;
 
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
+import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.sim.cut.CutAudit;
 import io.kagami.sim.mirror.Applications;
@@ -21,9 +22,9 @@ import org.apache.kafka.common.TopicPartition;
 
 /** An operator who stores the choice of failover, gets a passing check, loses the source, and runs the runbook's one command. */
 final class StoredFailover {
-    static final String GREEN = "GREEN";
 
-    private static final int CHECKS_MAX = 15;
+    private static final int CHECKS_MAX = 60;
+    private static final int CHECKS_WITH_CHURN = 5;
     private static final int CHECK_PAUSE_MS = 1_500;
     /** The check counts a partition as lag 0 for two fetch waits and a second after its last measurement. */
     private static final long IDLE_MS = 2_000;
@@ -64,52 +65,45 @@ final class StoredFailover {
         return new TreeMap<>(Map.of("failover.mode", mode, "failover.offset.gap", gap));
     }
 
-    /**
-     * The faults and commands must have ended. A cluster that still has an old node stores no choice, and so has the default one.
-     *
-     * @return whether a check has passed, so that the mirror has failed over
-     */
-    boolean run() {
+    /** The faults and commands must have ended. A cluster that still has an old node stores no choice, and so has the default one. */
+    void run() {
         if (!stored && world.isUpgraded()) {
             choice().forEach((key, value) -> Operator.ok(operator.alter(key, value)));
             stored = true;
             facts.add("stored after an upgrade");
         }
-        List<String> errors = List.of();
-        for (int checks = 0; checks < CHECKS_MAX; checks++) {
-            if (checks < CHECKS_MAX / 3 && random.nextInt(3) == 0) {
+        for (int checks = 0; ; checks++) {
+            if (checks < CHECKS_WITH_CHURN && random.nextInt(3) == 0) {
                 world.churn();
             }
             long checkedAtMs = world.nowMs();
             CheckClusterMirrorResponse check = operator.check(".*");
             world.simulated.note("RESULT", check.toString());
-            errors = check.findings().stream()
+            List<MirrorFinding> errors = check.findings().stream()
                     .filter(finding -> finding.severity() != Severity.WARNING)
-                    .map(finding -> finding.notice().code())
                     .toList();
             if (check.errorCode() == 0 && errors.isEmpty()) {
                 failOver(check, checkedAtMs);
-                return true;
+                return;
             }
+            world.require(checks < CHECKS_MAX, Invariant.NO_DEAD_END, () -> "The check keeps failing with " + errors);
             world.topics().forEach(this::mend);
             // A busy partition that is always late never counts as caught up.
             world.pipelines.delayFetches(0);
             world.mirror.run(random.nextInt(2 * CHECK_PAUSE_MS));
         }
-        errors.forEach(code -> facts.add("stays red with " + code));
-        return false;
     }
 
     /** The operator mirrors a paused topic again, or gives up its copy, as for a topic that the source has replaced. */
     private void mend(String name) {
-        Source.Topic onSource = world.source.topics.get(name);
+        Source.Topic newest = world.source.known.values().stream().filter(topic -> topic.name.equals(name)).reduce((earlier, later) -> later).orElseThrow();
         Role role = world.role(name);
         if (role == Role.ABSENT) {
             return;
         }
         boolean churned = world.pipelines.churn.names().contains(name);
         boolean replaced =
-                onSource != null && !onSource.id.equals(world.mirror.topic(name).sourceTopicId());
+                !newest.id.equals(world.mirror.topic(name).sourceTopicId());
         if (replaced || (churned && role == Role.PAUSED && random.nextBoolean())) {
             Order order = Order.of(Command.FAILOVER, name, "force");
             Operator.ok(commands.send(stored ? order.with("covered-offsets").with("no-offset-gap") : order));
@@ -121,7 +115,7 @@ final class StoredFailover {
     }
 
     private void failOver(CheckClusterMirrorResponse check, long checkedAtMs) {
-        facts.addAll(List.of(GREEN, GREEN + " with " + (stored ? mode : "an old node")));
+        facts.add("passed check with " + (stored ? mode : "an old node"));
         List<String> topics = world.topics().stream()
                 .filter(name -> world.role(name).followsSource())
                 .toList();
