@@ -153,7 +153,7 @@ final class Remedies {
             case FOLLOW_SOURCE, REWIND_LOG, DELETE_KEPT_RECORDS -> Order.of(Command.RECOVER, topic, "truncate-local");
             case TRUNCATE_LOCAL -> refused.with("truncate-local");
             case FROM_SCRATCH -> refused.with("from-scratch");
-            case FORCE -> refused.with("force");
+            case FORCE, SPEND_CUT -> refused.with("force");
             case STOP_TOPIC, REPLACE_TOPIC -> Order.of(Command.FAILOVER, topic);
             case TAKE_BACK -> Order.of(Command.FAILOVER, topic, "force");
             case RESUME, RESUME_OR_STOP -> Order.of(Command.RESUME, topic);

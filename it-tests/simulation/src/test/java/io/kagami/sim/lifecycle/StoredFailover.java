@@ -96,14 +96,16 @@ final class StoredFailover {
 
     /** The operator mirrors a paused topic again, or gives up its copy, as for a topic that the source has replaced. */
     private void mend(String name) {
-        Source.Topic newest = world.source.known.values().stream().filter(topic -> topic.name.equals(name)).reduce((earlier, later) -> later).orElseThrow();
+        Source.Topic newest = world.source.known.values().stream()
+                .filter(topic -> topic.name.equals(name))
+                .reduce((earlier, later) -> later)
+                .orElseThrow();
         Role role = world.role(name);
         if (role == Role.ABSENT) {
             return;
         }
         boolean churned = world.pipelines.churn.names().contains(name);
-        boolean replaced =
-                !newest.id.equals(world.mirror.topic(name).sourceTopicId());
+        boolean replaced = !newest.id.equals(world.mirror.topic(name).sourceTopicId());
         if (replaced || (churned && role == Role.PAUSED && random.nextBoolean())) {
             Order order = Order.of(Command.FAILOVER, name, "force");
             Operator.ok(commands.send(stored ? order.with("covered-offsets").with("no-offset-gap") : order));
