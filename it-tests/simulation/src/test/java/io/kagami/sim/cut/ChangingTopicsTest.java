@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.align.LedgerEntry;
 import io.kagami.protocol.status.CutStatus;
+import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import io.kagami.sim.mirror.MirrorWorld;
 import io.kagami.sim.mirror.Operator;
@@ -233,6 +234,102 @@ class ChangingTopicsTest {
             assertThat(hasCut("t-credits")).isEqualTo(!writesOn);
             assertThat(values("t-credits")).hasSize(1);
             assertThat(values(LEDGER)).hasSize(writesOn ? 3 : 1);
+        });
+    }
+
+    private List<Notice> check() {
+        return world.operator.check("all").findings().stream()
+                .map(finding -> finding.notice())
+                .toList();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, 1200, 1", "true, 1200, 1", "false, 1500, 1000", "true, 1500, 1000", "true, 15000, 1000"})
+    void aPlainGroupSkipsNoUndiscoveredOutputWithoutNotice(boolean grows, int delayMs, int otherPartitions) {
+        simulate(1, 2, () -> {
+            source.create("other", otherPartitions);
+            source.create("t-out", 1);
+            source.log(LEDGER, 0).put(record("input"));
+            source.groups.commit("worker", LEDGER, 0, 0, -1);
+            start();
+            // After this commit, the next read of a large source is not due for a while.
+            source.groups.commit("reader", LEDGER, 0, 1, -1);
+            world.run(3_000);
+            if (grows) {
+                source.addPartition("t-out", source.topics.get("t-out"));
+            }
+            SourceLog output = grows
+                    ? source.log("t-out", 1)
+                    : source.create("t-new", 1).partitions.get(0);
+            output.delayMs = Integer.MAX_VALUE;
+            output.put(record("output"));
+            source.groups.commit("worker", LEDGER, 0, 1, -1);
+            world.run(delayMs);
+            assertRecent();
+            failOver();
+
+            var receipt = world.auditor.stores().receipt(world.topic(LEDGER)).orElseThrow();
+            boolean compared = otherPartitions == 1 || delayMs > 10_000;
+            assertThat(world.committed("worker", LEDGER, 0)).isEqualTo(compared ? 1 : 0);
+            if (compared) {
+                assertThat(receipt.maySkip()).contains(StatusCode.CUT_TOPICS_BEHIND.name());
+            } else {
+                assertThat(receipt.offsetsAgeMs()).isGreaterThanOrEqualTo(delayMs + 5_000L);
+            }
+        });
+    }
+
+    @Test
+    void aRecreatedOutputTopicIsNamedForPlainGroups() {
+        simulate(1, 2, () -> {
+            source.create("t-out", 1);
+            source.log(LEDGER, 0).put(record("input"));
+            start();
+            source.delete("t-out");
+            source.create("t-out", 1);
+            world.run(3_000);
+            source.log("t-out", 0).put(record("output"));
+            source.groups.commit("worker", LEDGER, 0, 1, -1);
+            world.run(5_000);
+            failOver();
+            assertThat(world.auditor
+                            .stores()
+                            .receipt(world.topic(LEDGER))
+                            .orElseThrow()
+                            .maySkip())
+                    .contains(StatusCode.CUT_TOPICS_BEHIND.name());
+        });
+    }
+
+    @Test
+    void theCheckStatesOnlyTheLossThatTheAgeDoesNotImply() {
+        simulate(1, 2, () -> {
+            world.configs.put("failover.mode", "consistent");
+            source.create("t-credits", 1);
+            start();
+            source.log("t-credits", 0).delayMs = Integer.MAX_VALUE;
+            IntStream.range(0, 10).forEach(i -> transfer("t-credits"));
+            world.run(500);
+            assertThat(check()).noneMatch(notice -> notice.is(StatusCode.CUT_LOSES));
+            source.delete("t-credits");
+            world.run(12_000);
+            assertRecent();
+            assertThat(check()).contains(StatusCode.CUT_LOSES.of(0, 10));
+        });
+    }
+
+    @Test
+    void aTopicThatWasNeverMirroredIsNamedForTenMinutes() {
+        simulate(1, 2, () -> {
+            world.configs.put("failover.mode", "consistent");
+            start();
+            source.create("t-brief", 1);
+            transfer("t-brief");
+            source.delete("t-brief");
+            world.run(590_000);
+            assertThat(check()).anyMatch(notice -> notice.is(StatusCode.CUT_TOPICS_TORN));
+            world.run(20_000);
+            assertThat(check()).noneMatch(notice -> notice.is(StatusCode.CUT_TOPICS_TORN));
         });
     }
 

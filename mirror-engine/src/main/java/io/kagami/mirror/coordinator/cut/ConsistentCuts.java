@@ -307,6 +307,11 @@ public final class ConsistentCuts {
         return topic.role().lastStop().isConsistent() && reached(topic, 0).isEmpty();
     }
 
+    /** The part of the loss that the cut's age does not imply. A topic that is current loses only what is newer than the cut. */
+    public Optional<Notice> lossBeyondAge(CutReview review) {
+        return review.loss(CutSelection.names(selection.inside(selection::isBehind)));
+    }
+
     /** The age of the oldest group offsets in the stored cut, which has this age. */
     public long offsetsAgeMs(long cutAgeMs) {
         return cutAgeMs + stored.header().map(CutRows.Header::plainLagMs).orElse(0L);

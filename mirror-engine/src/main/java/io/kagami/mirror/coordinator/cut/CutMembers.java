@@ -20,7 +20,7 @@ import io.kagami.protocol.client.ClusterMetadata;
 import io.kagami.protocol.client.UnusableListing;
 import io.kagami.protocol.status.StatusCode;
 import java.util.Collection;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -43,6 +43,8 @@ final class CutMembers {
 
     private static final long LISTING_MS = 600_000;
     private static final int MISSED_MAX = 100;
+    /** A missed topic is named for this long, and then for as long as it may still be mirrored. */
+    private static final long MISSED_MS = 600_000;
 
     private static final class Member {
         private LocalTopic local;
@@ -62,7 +64,10 @@ final class CutMembers {
     private final CutTracker tracker;
     private final TrackedTopics tracked;
     private final Map<String, Member> members = new TreeMap<>();
-    private final Set<String> missed = new LinkedHashSet<>();
+    private final UndiscoveredTopics undiscovered;
+    /** Oldest first, with the time at which each expires. */
+    private final Map<String, Long> missed = new LinkedHashMap<>();
+
     private final Set<String> added = new TreeSet<>();
     /** The expected topics that the last metadata has lacked. */
     private Set<String> unknown = Set.of();
@@ -73,6 +78,7 @@ final class CutMembers {
     private CutScope scope;
     private long listAtMs;
     private long refreshAtMs;
+    private boolean comparing;
 
     private CutMembers(
             MirrorContext mirror,
@@ -82,6 +88,7 @@ final class CutMembers {
             ClusterMetadata metadata) {
         this.mirror = mirror;
         this.source = source;
+        this.undiscovered = new UndiscoveredTopics(mirror, source);
         this.offsets = CutScope.Topic.internal(metadata, InternalRecords.OFFSETS_TOPIC);
         this.states = CutScope.Topic.internal(metadata, InternalRecords.TRANSACTIONS_TOPIC);
         Map<Boolean, List<LocalTopic>> late = topics.stream()
@@ -102,7 +109,7 @@ final class CutMembers {
                 tracked.onTransactional(topic.name());
             }
         }
-        missed.addAll(stored.missedTopics());
+        stored.missedTopics().forEach(this::onMissed);
         apply(topics, metadata);
     }
 
@@ -130,7 +137,7 @@ final class CutMembers {
     }
 
     /** @param names null for all topics */
-    private static CompletableFuture<ClusterMetadata> metadata(SourceCluster source, Collection<String> names) {
+    static CompletableFuture<ClusterMetadata> metadata(SourceCluster source, Collection<String> names) {
         return Stages.of(result -> source.metadata(names, result::complete, result::completeExceptionally));
     }
 
@@ -154,7 +161,7 @@ final class CutMembers {
     /** A name stays expected while it counts as new, even if the filters have just changed. */
     private boolean isExpected(String topic) {
         boolean filtersChanged = !mirror.config().filters().equals(filters);
-        return !missed.contains(topic) && (mirror.covers(topic) || (filtersChanged && newTopics.contains(topic)));
+        return !missed.containsKey(topic) && (mirror.covers(topic) || (filtersChanged && newTopics.contains(topic)));
     }
 
     CutTracker tracker() {
@@ -223,13 +230,56 @@ final class CutMembers {
             return CompletableFuture.completedFuture(null);
         }
         List<LocalTopic> topics = CutScope.mirrored(mirror);
-        return metadata(source, names(topics, absentTopics())).thenCompose(metadata -> {
+        Set<String> others = absentTopics();
+        others.addAll(missed.keySet());
+        return metadata(source, names(topics, others)).thenCompose(metadata -> {
             if (!CutScope.Topic.internal(metadata, offsets.name()).equals(offsets)
                     || !CutScope.Topic.internal(metadata, states.name()).equals(states)) {
                 throw new Halt(StatusCode.CUT_FAILED.of("the internal topics have changed, so the proof begins again"));
             }
-            return listTopics().thenRun(() -> apply(topics, metadata));
+            return listTopics().thenRun(() -> {
+                expireMissed(metadata);
+                apply(topics, metadata);
+            });
         });
+    }
+
+    /** Names the topics in which the source has partitions that the tracker lacks. It may overlap with anything. */
+    CompletableFuture<Void> compare() {
+        return undiscovered.read().thenRun(this::updateScope);
+    }
+
+    /** Only plain commits wait for the result. After a failure, which {@link SourceCluster} reports, the next call tries again. */
+    void compareIfDue() {
+        if (!comparing && undiscovered.isDue(tracker.needsComparison())) {
+            comparing = true;
+            tracker.onComparing();
+            mirror.whenDone(
+                    compare(),
+                    done -> {
+                        comparing = false;
+                        tracker.onCompared();
+                    },
+                    failure -> comparing = false);
+        }
+    }
+
+    private void onMissed(String topic) {
+        missed.put(topic, mirror.executor().elapsedMs() + MISSED_MS);
+    }
+
+    /** An expired name counts as new only after the next listing has lacked it. */
+    private void expireMissed(ClusterMetadata metadata) {
+        for (String topic : List.copyOf(missed.keySet())) {
+            if (mirror.executor().elapsedMs() < missed.get(topic)) {
+                continue;
+            }
+            if (lacks(metadata, topic) || !mirror.covers(topic)) {
+                missed.remove(topic);
+            } else {
+                onMissed(topic);
+            }
+        }
     }
 
     private Set<String> absentTopics() {
@@ -256,7 +306,7 @@ final class CutMembers {
                                                 .filter(name -> !lacks(listing, name)
                                                         && !members.containsKey(name)
                                                         && !newTopics.contains(name)),
-                                        missed.stream())
+                                        missed.keySet().stream())
                                 .toList()))
                 .exceptionallyCompose(failure -> Causes.of(failure) instanceof UnusableListing
                         ? CompletableFuture.completedFuture(NewTopics.NONE)
@@ -282,13 +332,22 @@ final class CutMembers {
             member.copying = review(member, metadata);
             tracked.grow(topic.name(), topic.partitions());
             tracked.onCopying(topic.name(), member.copying);
-            if (missed.remove(topic.name())) {
+            if (missed.remove(topic.name()) != null) {
                 tracked.onTransactional(topic.name());
             }
         }
         abandonAbsentTopics(metadata);
         locals = topics;
-        scope = new CutScope(topics.stream().map(CutScope.Topic::of).toList(), newTopics, List.copyOf(missed));
+        refreshAtMs = missed.values().stream().reduce(refreshAtMs, Math::min);
+        updateScope();
+    }
+
+    private void updateScope() {
+        scope = new CutScope(
+                locals.stream().map(CutScope.Topic::of).toList(),
+                newTopics,
+                List.copyOf(missed.keySet()),
+                undiscovered.retainMissing(locals));
     }
 
     /** Forwarded writes have been acknowledged by this cluster, so they must lie below the topic's floor. */
@@ -342,9 +401,9 @@ final class CutMembers {
                 .toList();
         unknown = absent.stream().filter(topic -> lacks(metadata, topic)).collect(Collectors.toSet());
         remove(abandoned);
-        missed.addAll(abandoned);
+        abandoned.forEach(this::onMissed);
         while (missed.size() > MISSED_MAX) {
-            missed.remove(missed.iterator().next());
+            missed.remove(missed.keySet().iterator().next());
         }
     }
 }

@@ -5,6 +5,7 @@ import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.LossText;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -56,10 +57,14 @@ public record CutReview(
 
     /** Present if the failover drops copied records that no application computes again. */
     public Optional<Notice> loss() {
-        long commits = plans.keySet().stream()
+        return loss(plans.keySet());
+    }
+
+    Optional<Notice> loss(Collection<String> topics) {
+        long commits = topics.stream()
                 .mapToLong(topic -> sum(topic, this::lostCommits))
                 .sum();
-        long plainRecords = plans.keySet().stream()
+        long plainRecords = topics.stream()
                 .mapToLong(topic -> sum(topic, CutPlan::plainRecords))
                 .sum();
         return commits + plainRecords == 0

@@ -198,16 +198,17 @@ final class CutRows {
         return RowCodec.encode(out -> out.list(scope.newTopics().include(), out::text)
                 .list(scope.newTopics().exclude(), out::text)
                 .list(scope.newTopics().except(), out::text)
-                .list(scope.missed(), out::text));
+                .list(scope.missed(), out::text)
+                .list(scope.undiscovered(), out::text));
     }
 
     /** @param row null before format version 9 */
     static CutScope scope(ByteBuffer row) {
         if (row == null) {
-            return new CutScope(List.of(), NewTopics.NONE, List.of());
+            return new CutScope(List.of(), NewTopics.NONE, List.of(), List.of());
         }
         ByteBuffer in = row.duplicate();
-        return new CutScope(List.of(), new NewTopics(texts(in), texts(in), texts(in)), texts(in));
+        return new CutScope(List.of(), new NewTopics(texts(in), texts(in), texts(in)), texts(in), texts(in));
     }
 
     private static List<String> texts(ByteBuffer in) {

@@ -17,8 +17,9 @@ import org.apache.kafka.common.protocol.Errors;
  *
  * @param topics the mirrored ones, whether they are inside the cut or not
  * @param missed the last topics that kept transactions have used, and that were deleted or excluded before they were mirrored
+ * @param undiscovered topics with partitions that the cut lacks, and that can have the output of its plain offsets
  */
-record CutScope(List<Topic> topics, NewTopics newTopics, List<String> missed) {
+record CutScope(List<Topic> topics, NewTopics newTopics, List<String> missed, List<String> undiscovered) {
     record Topic(String name, Uuid topicId, int partitions, long forwardingIndex) {
         static Topic of(LocalTopic topic) {
             return new Topic(topic.name(), topic.topicId(), topic.partitions(), topic.forwardingIndex());

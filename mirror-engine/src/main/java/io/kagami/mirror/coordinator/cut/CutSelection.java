@@ -100,7 +100,7 @@ record CutSelection(MirrorContext mirror, StoredCut stored, Predicate<LocalTopic
         Set<String> names = Set.copyOf(names(stopping));
         boolean divides = stopping.stream().anyMatch(topic -> isInside(topic) && isTransactional(topic));
         Set<String> torn = new TreeSet<>(stored.missedTopics());
-        Set<String> behind = new TreeSet<>();
+        Set<String> behind = new TreeSet<>(stored.undiscoveredTopics());
         for (LocalTopic topic : mirror.cluster().topicsOf(mirror.name())) {
             boolean selected = names.contains(topic.name());
             if (selected || topic.role().isMirrored()) {

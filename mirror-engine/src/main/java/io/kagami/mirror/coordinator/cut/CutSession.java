@@ -238,11 +238,12 @@ final class CutSession {
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(classify(failure)));
     }
 
-    /** The synced groups are requested by name, because a listing can miss a group. */
+    /** The synced groups are requested by name, because a listing can miss a group. These offsets take effect without a barrier, so the topics are compared at once. */
     private CompletableFuture<Set<String>> readGroups(Set<PartitionName> partitions, SourceOffsets.Receiver receiver) {
         Set<String> synced = syncs.groupsOf(
                 partitions.stream().map(PartitionName::topic).distinct().toList());
-        return SourceOffsets.readAll(mirror, source, synced, partitions, receiver);
+        return SourceOffsets.readAll(mirror, source, synced, partitions, receiver)
+                .thenCompose(denied -> members.compare().thenApply(compared -> denied));
     }
 
     private static void requireNone(Collection<String> deniedGroups) {
@@ -263,7 +264,8 @@ final class CutSession {
         return tolerate(() -> members.refresh()
                         .thenCompose(refreshed -> entries.advance(logs().outside(), piecesFrom::put))
                         .thenCompose(entered -> readBarrier())
-                        .thenAccept(ends::complete))
+                        .thenAccept(ends::complete)
+                        .thenRun(members::compareIfDue))
                 .thenCompose(read -> flow.delay(SETTLE_MS))
                 .thenCompose(settled -> tolerate(members::refresh))
                 .thenCompose(confirmed ->

@@ -195,6 +195,11 @@ final class StoredCut {
         return scope.missed();
     }
 
+    /** See {@link CutScope#undiscovered}. */
+    List<String> undiscoveredTopics() {
+        return scope.undiscovered();
+    }
+
     /** The producers whose commits have all had offsets, as far as that is known. */
     Set<Long> producersWithOffsets() {
         return producers;

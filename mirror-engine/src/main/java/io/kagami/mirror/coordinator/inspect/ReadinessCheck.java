@@ -50,6 +50,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -259,6 +260,9 @@ public final class ReadinessCheck {
             }
         });
         findings.addAll(obstacles.as(Severity.ERROR, FindingKind.STATE));
+        Optional.ofNullable(forecast.assessment().cut())
+                .flatMap(assessor.cuts()::lossBeyondAge)
+                .ifPresent(loss -> add(Severity.WARNING, FindingKind.CUT, loss));
         // The first offset of a new group is covered only by the next round, which is ordinary lag.
         forecast.warnings().stream()
                 .filter(notice -> !notice.is(StatusCode.GROUPS_NOT_COVERED) && !reported.contains(notice.code()))

@@ -93,7 +93,7 @@ class CutReleaseTest {
                 List.of(new GroupOffsets("g", "t", true, Map.of())),
                 Map.of(),
                 Set.of());
-        CutScope scope = new CutScope(List.of(CutScope.Topic.of(TOPIC)), NewTopics.NONE, List.of());
+        CutScope scope = new CutScope(List.of(CutScope.Topic.of(TOPIC)), NewTopics.NONE, List.of(), List.of());
         run(stored.replace(cut, scope, "", true, () -> true));
     }
 

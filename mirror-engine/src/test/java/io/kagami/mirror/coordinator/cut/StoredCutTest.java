@@ -33,7 +33,7 @@ class StoredCutTest {
     private static final Uuid ID = new Uuid(1, 2);
     private static final MirrorPartition PARTITION = new MirrorPartition("m", "t", ID, 0);
     private static final CutScope SCOPE =
-            new CutScope(List.of(new CutScope.Topic("t", ID, 1, 0)), NewTopics.NONE, List.of());
+            new CutScope(List.of(new CutScope.Topic("t", ID, 1, 0)), NewTopics.NONE, List.of(), List.of());
 
     private final ManualLoop loop = new ManualLoop();
     private final MemoryStore store = new MemoryStore();
@@ -109,7 +109,8 @@ class StoredCutTest {
         CutScope scope = new CutScope(
                 List.of(SCOPE.topics().get(0), new CutScope.Topic("u", ID, 1, 0)),
                 new NewTopics(List.of(".*"), List.of("excluded"), Set.of("old")),
-                List.of("missed"));
+                List.of("missed"),
+                List.of("new"));
         return await(stored.replace(cut, scope, "", whole, () -> true));
     }
 
@@ -134,6 +135,7 @@ class StoredCutTest {
                     .allMatch(topic -> cut.partition(new MirrorPartition("m", topic.name(), ID, 0))
                             .isEmpty());
             assertThat(cut.missedTopics()).containsExactly("missed");
+            assertThat(cut.undiscoveredTopics()).containsExactly("new");
             assertThat(cut.producersWithOffsets()).containsExactly(7L);
         }
     }

@@ -111,8 +111,14 @@ final class Barrier {
         size = 0;
     }
 
-    /** Takes over what an earlier barrier was to admit. */
+    /** Takes over what an earlier barrier was to admit. A fetched offset does not replace a commit from the log. */
     void replace(Barrier earlier) {
-        earlier.admit(write -> size += plainCommits.putIfAbsent(write.key(), write) == null ? write.size() : 0);
+        earlier.admit(write -> {
+            CutOffsets.Write later = plainCommits.get(write.key());
+            if (later == null || (write.value() != null && write.logOffset() > later.logOffset())) {
+                plainCommits.put(write.key(), write);
+                size += write.size() - (later == null ? 0 : later.size());
+            }
+        });
     }
 }

@@ -48,6 +48,8 @@ public final class CutTracker {
     /** Oldest first. The first may be {@link #admitted}, which stays as an anchor. */
     private final List<Barrier> barriers = new ArrayList<>();
 
+    private final PlainGate plain = new PlainGate();
+
     private long lastBarrier;
     /** The last barrier after which the transaction log has been read to its end. */
     private long knownBarrier;
@@ -203,6 +205,21 @@ public final class CutTracker {
                 && logs.values().stream()
                         .noneMatch(log -> log.isOffsetsLog() && log.scannedOffset() < previous.end(log));
         return complete ? previous.readAtMs() : previous.plainAtMs();
+    }
+
+    /** Whether plain commits wait for a comparison of the source's topics with the mirror's. */
+    public boolean needsComparison() {
+        return withPlainCommits().anyMatch(plain::needsComparison);
+    }
+
+    /** A comparison begins. The previous one has ended or failed. */
+    public void onComparing() {
+        plain.onComparing(lastBarrier);
+    }
+
+    /** The caller names the partitions that the comparison has found missing, with each later cut, until they have joined. */
+    public void onCompared() {
+        plain.onCompared();
     }
 
     /** -1 before the log's first scan. */
@@ -522,13 +539,14 @@ public final class CutTracker {
                             .anyMatch(log -> stranded.end(log) < barrier.end(log) && log.isAwaited())) {
                 break;
             }
-            barrier.admit(write -> {
-                if (write.value() != null || !topics.isGone(write.key().at())) {
-                    offsets.onAdmitted(write);
-                }
-            });
+            plain.onAdmitted(barrier);
             admitted = barrier;
         }
+        plain.release(write -> {
+            if (write.value() != null || !topics.isGone(write.key().at())) {
+                offsets.onAdmitted(write);
+            }
+        });
         barriers.removeIf(barrier -> admitted != null && barrier.number() < admitted.number());
     }
 
@@ -575,14 +593,17 @@ public final class CutTracker {
      * @param whole whether it must have all offsets, because the previous one was not stored
      */
     public Optional<ProvenCut> takeCut(boolean whole) {
-        return isProven() && offsets.isComplete(at -> logs.get(at).topic().isInside()) && !mayLackInput()
-                ? Optional.of(topics.takeCut(admitted, whole))
+        return isProven()
+                        && plain.released() != null
+                        && offsets.isComplete(at -> logs.get(at).topic().isInside())
+                        && !mayLackInput()
+                ? Optional.of(topics.takeCut(admitted, plain.released().plainAtMs(), whole))
                 : Optional.empty();
     }
 
-    /** The source's log start offsets at the time of the present cut, or 0 where they are unknown. */
+    /** The source's log start offsets at the time of the present cut's plain offsets, or 0 where they are unknown. */
     public ToLongFunction<PartitionName> sourceStarts() {
-        Barrier barrier = admitted;
+        Barrier barrier = plain.released();
         return at -> barrier == null || !logs.containsKey(at) ? 0 : barrier.sourceStart(logs.get(at));
     }
 
@@ -658,6 +679,10 @@ public final class CutTracker {
     }
 
     private long plainCommits() {
-        return barriers.stream().mapToLong(Barrier::size).sum();
+        return withPlainCommits().mapToLong(Barrier::size).sum();
+    }
+
+    private Stream<Barrier> withPlainCommits() {
+        return Stream.concat(plain.held().stream(), barriers.stream().filter(barrier -> !isAdmitted(barrier)));
     }
 }

@@ -233,7 +233,7 @@ public final class TrackedTopics {
     }
 
     /** See {@link CutTracker#takeCut}. */
-    ProvenCut takeCut(Barrier admitted, boolean whole) {
+    ProvenCut takeCut(Barrier admitted, long plainAtMs, boolean whole) {
         Map<String, List<PartitionCut>> cuts = new HashMap<>();
         Map<String, TopicStanding> standings = new HashMap<>();
         for (TrackedTopic topic : topics.values()) {
@@ -257,7 +257,7 @@ public final class TrackedTopics {
         }
         return new ProvenCut(
                 admitted.readAtMs(),
-                admitted.readAtMs() - admitted.plainAtMs(),
+                admitted.readAtMs() - plainAtMs,
                 commits.isCounted(),
                 cuts,
                 offsets.take(whole, topic -> cuts.getOrDefault(topic, List.of()).size()),

@@ -64,6 +64,8 @@ class CutTrackerTest {
 
     private Optional<ProvenCut> round(boolean commitsKnown) {
         assertThat(tracker.onEnds(ends())).isEmpty();
+        tracker.onComparing();
+        tracker.onCompared();
         offsets.forEach(Runnable::run);
         offsets.clear();
         scan(IN, List.of(), inputStart);

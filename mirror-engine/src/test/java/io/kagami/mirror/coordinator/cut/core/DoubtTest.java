@@ -7,6 +7,7 @@ import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.cut.TopicStanding.Place;
 import io.kagami.protocol.status.StatusCode;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -159,6 +160,57 @@ class DoubtTest extends Script {
         }
         assertCurrent();
         assertThat(place(A)).isEqualTo(deleted ? Place.OUTSIDE : Place.CURRENT);
+    }
+
+    private Barrier barrier(long completeCommits, long endOfA) {
+        SourceEnds ends = new SourceEnds(++nowMs, Map.of(A, new SourceEnds.End(1, endOfA)), Map.of());
+        return new Barrier(nowMs, 10, completeCommits, ends, topics.logs().values(), Map.of(), 0);
+    }
+
+    @Test
+    void theFloorIsTheFirstBarrierAfterAllCommitsConcernedAreComplete() {
+        Doubt doubt = new Doubt();
+        assertThat(doubt.offer(barrier(1, 1))).isFalse();
+        doubt.onCommitsKnown(3);
+        doubt.onCommitsKnown(9);
+        assertThat(doubt.offer(barrier(2, 2))).isFalse();
+        Barrier floor = barrier(3, 3);
+        assertThat(doubt.offer(floor)).isTrue();
+        assertThat(doubt.offer(barrier(9, 9))).isFalse();
+        assertThat(doubt.floor()).isSameAs(floor);
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {4, 5, 6})
+    void aFloorServesOnlyTheAssumedPiecesBelowIt(long markerOffset) {
+        Doubt doubt = new Doubt();
+        doubt.onCommitsKnown(1);
+        Barrier first = barrier(1, 5);
+        doubt.offer(first);
+        TrackedPiece piece = new TrackedPiece(topics.logs().get(A), 1, 0);
+        piece.onMarker(markerOffset);
+        doubt.onAssumed(piece, 3);
+        doubt.offer(barrier(2, 7));
+        Barrier later = barrier(3, 8);
+        doubt.offer(later);
+        assertThat(doubt.floor()).isSameAs(markerOffset < 5 ? first : later);
+    }
+
+    @Test
+    void aPieceBelowTheFloorStillWaitsForEachCommitThatMayBeItsOwn() {
+        log(A).sparse = true;
+        round();
+        bumps = false;
+        commit(1, A);
+        transact(1, A, NEW);
+        mark(1, true, A);
+        for (int i = 0; i < 4; i++) {
+            round();
+            assertThat(stable(A)).isZero();
+        }
+        topics.addNew("new", 1);
+        settle();
+        assertThat(List.of(stable(A), stable(NEW))).isEqualTo(List.of(4L, 2L));
     }
 
     @Test

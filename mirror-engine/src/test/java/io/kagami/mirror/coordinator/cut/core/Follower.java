@@ -160,6 +160,8 @@ final class Follower {
         if (random.nextInt(100) >= failurePercent) {
             enter();
             tracker.onEnds(readEnds(nowMs)).ifPresent(problems::add);
+            tracker.onComparing();
+            tracker.onCompared();
         }
         request();
         copy.run();

@@ -69,6 +69,7 @@ abstract class Script {
 
     boolean anchors = true;
     boolean readsStates = true;
+    boolean compares = true;
     long nowMs;
     /** The last one that was proven. */
     ProvenCut cut;
@@ -183,6 +184,10 @@ abstract class Script {
         SourceEnds.Bracket bracket = new SourceEnds.Bracket(1, 0, states.size(), states.size(), Long.MAX_VALUE);
         tracker.onEnds(new SourceEnds(++nowMs, ends, anchors ? Map.of(0, bracket) : Map.of()))
                 .ifPresent(problems::add);
+        if (compares && tracker.needsComparison()) {
+            tracker.onComparing();
+            tracker.onCompared();
+        }
         offsets.forEach(Runnable::run);
         offsets.clear();
         tracked.stream().filter(at -> !at.equals(OFFSETS)).forEach(this::scan);
