@@ -417,8 +417,7 @@ public final class CutTracker {
         if (doubts.isEmpty()) {
             return;
         }
-        long whole =
-                commits.first(commit -> stranded.isAwaited(commit) && !(commit.isComplete() && commit.hasAllMarkers()));
+        long whole = commits.first(commit -> !stranded.isCopied(commit));
         Map<Barrier, Boolean> copied = new HashMap<>();
         doubts.forEach((log, doubt) -> {
             Barrier target = doubt.floor();

@@ -21,6 +21,8 @@ final class Stranded {
     private final TrackedTopics topics;
     private final Map<TrackedTopic, List<Commit>> byTopic = new LinkedHashMap<>();
     private final Set<Commit> all = new HashSet<>();
+    /** By commit, the ended topic of each marker that it will never get. */
+    private final Map<Commit, List<TrackedTopic>> missing = new HashMap<>();
     /** Those whose pieces in the other topics are all known. */
     private final Set<Commit> passed = new HashSet<>();
     /** The COMMIT markers of those pieces. */
@@ -29,7 +31,7 @@ final class Stranded {
     /** Finds them among the waiting commits. */
     Stranded(TrackedTopics topics) {
         this.topics = topics;
-        Map<Commit, List<TrackedTopic>> missing = new HashMap<>();
+
         topics.commits().forEachMissing((commit, at) -> {
             if (hasEnded(at)) {
                 missing.computeIfAbsent(commit, any -> new ArrayList<>()).add(topics.get(at.topic()));
@@ -49,14 +51,19 @@ final class Stranded {
                     });
         }
         for (Commit commit : all) {
-            if (commit.isComplete()
-                    && commit.markersMissing()
-                            == missing.getOrDefault(commit, List.of()).size()) {
+            if (isCopied(commit)) {
                 passed.add(commit);
                 commit.pieces().forEach(piece -> markers.computeIfAbsent(piece.log(), any -> new HashSet<>())
                         .add(piece.markerOffset()));
             }
         }
+    }
+
+    /** Whether the commit has every marker that can still arrive. It is stranded only once it is the first of its transactional ID. */
+    boolean isCopied(Commit commit) {
+        return commit.isComplete()
+                && commit.markersMissing()
+                        <= missing.getOrDefault(commit, List.of()).size();
     }
 
     private boolean hasEnded(PartitionName at) {
