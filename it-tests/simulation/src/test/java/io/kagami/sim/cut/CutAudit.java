@@ -316,9 +316,12 @@ public final class CutAudit {
         Pipelines.PARTITIONS.stream()
                 .filter(stop::omits)
                 .forEach(partition -> world.auditor.require(
-                        paused.contains(partition.topic()),
+                        paused.contains(partition.topic())
+                                || stop.before.keySet().stream()
+                                        .anyMatch(each -> each.topic().equals(partition.topic())
+                                                && !Pipelines.PARTITIONS.contains(each)),
                         Invariant.STORED_FAILOVER,
-                        () -> "The cut omits " + partition.topic() + ", which was mirrored all the time"));
+                        () -> "The cut omits " + partition.topic() + ", which was neither paused nor grown"));
         List<Unit.Output> lost =
                 verdicts.lostBefore(stop.promise.recordsUntilMs()).toList();
 

@@ -451,6 +451,7 @@ public final class Pipelines {
         for (int number = 0; number < TASKS; number++) {
             TopicPartition partition = new TopicPartition(REPARTITION, number);
             log(partition).trim(committed(COUNTER, partition));
+            log(partition).trimEpochs();
         }
     }
 }

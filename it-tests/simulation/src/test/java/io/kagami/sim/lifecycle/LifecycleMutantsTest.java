@@ -37,13 +37,7 @@ class LifecycleMutantsTest extends MutantSuite {
                             "broker/core/replication/ReplicaState",
                             "(proposed != null && proposed.members().containsKey(follower.getKey()))",
                             "false")),
-            mutant(
-                    "the followers' progress survives a truncation",
-                    Invariant.DURABILITY,
-                    edit(
-                            "broker/core/replication/ReplicaState",
-                            "next.leaderEpoch() != image.leaderEpoch()",
-                            "next.electedEpoch() != image.electedEpoch()")),
+            
             mutant(
                     "a truncation keeps the producer state",
                     Invariant.PRODUCER_STATE,

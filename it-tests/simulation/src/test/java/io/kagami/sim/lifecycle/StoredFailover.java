@@ -1,5 +1,6 @@
 package io.kagami.sim.lifecycle;
 
+import io.kagami.mirror.core.Phase;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
@@ -94,7 +95,7 @@ final class StoredFailover {
         }
     }
 
-    /** The operator mirrors a paused topic again, or gives up its copy, as for a topic that the source has replaced. */
+    /** The operator recovers a failed topic, gives up the copy of a replaced one, and resumes or gives up a paused one. */
     private void mend(String name) {
         Source.Topic newest = world.source.known.values().stream()
                 .filter(topic -> topic.name.equals(name))
@@ -113,6 +114,10 @@ final class StoredFailover {
         } else if (role == Role.PAUSED) {
             Operator.ok(operator.alter(Commands.EXCLUDE, null));
             commands.send(Order.of(Command.RESUME, name));
+        } else if (world.source.topics.containsKey(name)
+                && world.mirror.states(name).stream()
+                        .anyMatch(state -> state != null && state.phase() == Phase.FAILED)) {
+            commands.send(Order.of(Command.RECOVER, name));
         }
     }
 
@@ -147,7 +152,7 @@ final class StoredFailover {
         long offsetsAgeMs = check.offsetsAgeMs() + (stored && mode.equals("latest") ? lagMs : 0);
         return new CutAudit.Promise(
                 checkedAtMs - Math.max(lagMs, consistent ? check.cut().ageMs() : 0),
-                checkedAtMs - offsetsAgeMs,
+                check.offsetsAgeMs() < 0 ? 0 : checkedAtMs - offsetsAgeMs,
                 consistent);
     }
 

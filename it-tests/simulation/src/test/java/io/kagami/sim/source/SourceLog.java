@@ -446,6 +446,11 @@ public final class SourceLog {
         tell("starts at " + start);
     }
 
+    /** As Kafka does after a deletion, it forgets where the epochs below the log start have ended. */
+    public void trimEpochs() {
+        epochStarts.replaceAll((each, offset) -> Math.max(offset, start));
+    }
+
     /** The cleaner removes batches and records, never the newest. */
     public void clean() {
         List<Batch> all = new ArrayList<>(history.headMap(shown()).values());
