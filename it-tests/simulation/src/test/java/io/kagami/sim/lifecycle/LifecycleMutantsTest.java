@@ -10,6 +10,12 @@ import java.util.Set;
 
 /** The lifecycle swarm finds each of these bugs with the commands and faults that its seeds choose. */
 class LifecycleMutantsTest extends MutantSuite {
+    /** It changes no behaviour. In the simulation's JVM, javac fails to infer these types. */
+    private static final Mutant.Edit TRACKER_TYPES = edit(
+            "mirror/coordinator/cut/core/CutTracker",
+            "Collectors.toCollection(",
+            "Collectors.<PartitionName, Set<PartitionName>>toCollection(");
+
     private static final List<Mutant> ALL = List.of(
             mutant(
                     "a receipt shows a loss as 0",
@@ -37,7 +43,6 @@ class LifecycleMutantsTest extends MutantSuite {
                             "broker/core/replication/ReplicaState",
                             "(proposed != null && proposed.members().containsKey(follower.getKey()))",
                             "false")),
-            
             mutant(
                     "a truncation keeps the producer state",
                     Invariant.PRODUCER_STATE,
@@ -65,6 +70,7 @@ class LifecycleMutantsTest extends MutantSuite {
                             "case RECOPY -> refused(StatusCode.TOPIC_FORWARDED.of()); case FORWARD ->")),
             cutMutant(
                     "the cut keeps a commit that is not whole",
+                    TRACKER_TYPES,
                     edit("mirror/coordinator/cut/core/CutTracker", "&& isWhole(commit)", ""),
                     // Its other pieces are kept when they arrive. Otherwise they would only stall the cut.
                     edit(
@@ -73,9 +79,11 @@ class LifecycleMutantsTest extends MutantSuite {
                             "commit.pieces().clear(); } return keeps && commit.hasAllMarkers();")),
             cutMutant(
                     "the cut keeps a commit out of order",
+                    TRACKER_TYPES,
                     edit("mirror/coordinator/cut/core/CutTracker", "&& isInOrder(commit)", "")),
             cutMutant(
                     "the cut keeps a commit without its input",
+                    TRACKER_TYPES,
                     edit("mirror/coordinator/cut/core/CutTracker", "&& hasInput(commit)", "")),
             cutMutant(
                     "a failover to the cut appends no COMMIT",

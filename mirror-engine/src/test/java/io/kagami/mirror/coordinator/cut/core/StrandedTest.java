@@ -1,6 +1,5 @@
 package io.kagami.mirror.coordinator.cut.core;
 
-import io.kagami.mirror.coordinator.cut.core.Copying;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.core.PartitionName;
@@ -54,18 +53,18 @@ class StrandedTest extends Script {
     }
 
     @Test
-void oneThatWaitsBehindACommitInAFrozenLogLetsThatLogThaw() {
-transact(2, B);
-transact(2, A, B);
-log(B).sparse = true;
-settle();
-delete(A);
-settle();
-assertCurrent();
-assertThat(stable(B)).isGreaterThanOrEqualTo(2);
-}
+    void oneThatWaitsBehindACommitInAFrozenLogLetsThatLogThaw() {
+        transact(2, B);
+        transact(2, A, B);
+        log(B).sparse = true;
+        settle();
+        delete(A);
+        settle();
+        assertCurrent();
+        assertThat(stable(B)).isGreaterThanOrEqualTo(2);
+    }
 
-@Test
+    @Test
     void aPlainRecordBehindThemIsNotDropped() {
         strand();
         log(B).end++;
