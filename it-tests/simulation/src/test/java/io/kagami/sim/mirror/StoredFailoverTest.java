@@ -270,6 +270,8 @@ class StoredFailoverTest {
         simulate(1, world -> {
             mirror(world, Map.of());
             world.source.groups.commit("job", "debits", 0, 1, -1);
+            world.source.groups.commit("unrelated", "other", 0, 1, -1);
+            world.source.groups.standalone.add("unrelated");
             assertThat(planned(world)).containsExactly("CUT_RECOMMENDED");
             world.source.groups.standalone.add("job");
             ok(world.operator.alter("failover.consistent", "true"));

@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import org.apache.kafka.common.protocol.Errors;
 
 /** One read of the source's committed offsets that succeeds only if it is complete. It completes with the denied groups. Used on the mirror's loop only. */
-final class SourceOffsets implements SourceGroups.Reader {
-    interface Receiver {
+public final class SourceOffsets implements SourceGroups.Reader {
+    public interface Receiver {
         /** @param pending the partitions whose offsets an unfinished commit withholds */
         void accept(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending);
     }
@@ -47,7 +47,7 @@ final class SourceOffsets implements SourceGroups.Reader {
         return reader.result;
     }
 
-    static CompletableFuture<Set<String>> readNamed(
+    public static CompletableFuture<Set<String>> readNamed(
             MirrorContext mirror,
             SourceCluster source,
             Set<String> groups,

@@ -4,9 +4,11 @@ import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
 import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
+import io.kagami.mirror.coordinator.cut.SourceOffsets;
 import io.kagami.mirror.coordinator.operation.TopicSelection;
 import io.kagami.mirror.coordinator.start.ExistingTopicCheck;
 import io.kagami.mirror.coordinator.start.TopicStarter;
+import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.Permit;
 import io.kagami.mirror.core.TopicRequest;
 import io.kagami.mirror.core.TopicSelector;
@@ -47,6 +49,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Collectors;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.protocol.Errors;
@@ -257,39 +260,61 @@ public final class StartPlan {
         if (started.isEmpty() && findings.stream().noneMatch(finding -> finding.severity() == Severity.ERROR)) {
             add(Severity.ERROR, FindingKind.NO_MATCH, null, StatusCode.NOTHING_TO_MIRROR.of());
         }
-        recommendFailover(inspected.standaloneGroups());
         compareConfigs(started);
         checkReplicas(started);
         List<Integer> reachable = metadata.nodes().keySet().stream()
                 .filter(id -> !inspected.unreachable().containsKey(id))
                 .toList();
-        checkAclSync(
+        recommendFailover(
+                inspected.standaloneGroups(),
                 started,
-                () -> recommendCut(
+                () -> checkAclSync(
                         started,
-                        reachable,
-                        () -> SourceSizes.read(
-                                source,
+                        () -> recommendCut(
+                                started,
                                 reachable,
-                                withAction(CREATE).stream()
-                                        .map(metadata.topics()::get)
-                                        .toList(),
-                                local -> RemoteSizes.add(source, configs, local, this::respond))));
+                                () -> SourceSizes.read(
+                                        source,
+                                        reachable,
+                                        withAction(CREATE).stream()
+                                                .map(metadata.topics()::get)
+                                                .toList(),
+                                        local -> RemoteSizes.add(source, configs, local, this::respond)))));
     }
 
-    /** Groups that are not synced count too, because such a consumer does not need its group's offsets. */
-    private void recommendFailover(List<String> standaloneGroups) {
+    private void recommendFailover(List<String> standaloneGroups, List<String> started, Runnable then) {
         FailoverChoice stored = mirror.config().failover();
         if (stored.mode() == null && mirror.config().keepsCut()) {
             add(Severity.WARNING, FindingKind.MIRROR_CONFIG, null, StatusCode.CUT_NOT_CHOSEN.of());
         }
-        if (stored.offsetGap() == null && !standaloneGroups.isEmpty()) {
-            add(
-                    Severity.WARNING,
-                    FindingKind.MIRROR_CONFIG,
-                    null,
-                    StatusCode.OFFSET_GAP_RECOMMENDED.of(Texts.some(standaloneGroups)));
+        if (stored.offsetGap() != null || standaloneGroups.isEmpty() || started.isEmpty()) {
+            then.run();
+            return;
         }
+        Set<PartitionName> partitions = started.stream()
+                .flatMap(topic -> metadata.topics().get(topic).partitions().stream()
+                        .map(each -> new PartitionName(topic, each.partition())))
+                .collect(Collectors.toSet());
+        // A group that is not synced or cannot be read counts too, because it may consume these topics.
+        Set<String> readers = new TreeSet<>(standaloneGroups);
+        Runnable recommend = () -> {
+            if (!readers.isEmpty()) {
+                add(
+                        Severity.WARNING,
+                        FindingKind.MIRROR_CONFIG,
+                        null,
+                        StatusCode.OFFSET_GAP_RECOMMENDED.of(Texts.some(List.copyOf(readers))));
+            }
+            then.run();
+        };
+        mirror.onLoop(
+                SourceOffsets.readNamed(mirror, source, readers, partitions, (group, committed, pending) -> {
+                    if (committed.isEmpty() && pending.isEmpty()) {
+                        readers.remove(group);
+                    }
+                }),
+                denied -> recommend.run(),
+                incomplete -> recommend.run());
     }
 
     private void recommendCut(List<String> started, List<Integer> reachable, Runnable then) {
