@@ -11,11 +11,13 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorPartitionDescription;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorTopicDescription;
+import io.kagami.protocol.MirrorMessages.ReadMirrorLedgerResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.PrivateApi;
 import io.kagami.protocol.records.BatchBuilder;
 import io.kagami.protocol.records.Codec;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.MirrorHealth;
@@ -415,6 +417,7 @@ class ScreensTest {
                 .contains(
                         "unknown, but at least 3,899",
                         "t7 (900+)",
+                        "t7; in the other topics: 2,999",
                         "of unknown age",
                         "t2999: would be aborted",
                         "Next: kagami mirrors failover prod --topics 't.*' --force --bootstrap-server d:1\n");
@@ -660,6 +663,121 @@ class ScreensTest {
         assertThat(run(shell, command + " --dry-run")).isZero();
         assertThat(shell.out()).endsWith(command + "\n");
         assertThat(run(shell, command + " --consistent")).isEqualTo(2);
+    }
+
+    private static final List<Notice> SEVERE = List.of(
+            StatusCode.CUT_OMITS_TOPICS.of("out"),
+            StatusCode.CUT_TOPICS_TORN.of("out"),
+            StatusCode.CUT_TOPICS_BEHIND.of("out"));
+
+    private static MirrorResponse withSevereWarnings(MirrorResponse response, List<TopicResult> topics) {
+        return new MirrorResponse(
+                (short) 0,
+                null,
+                topics,
+                List.of(),
+                null,
+                Stream.concat(response.notices().stream(), SEVERE.stream()).toList());
+    }
+
+    private void assertShowsSevere() {
+        SEVERE.forEach(notice -> assertThat(shell.out()).containsIgnoringWhitespaces(notice.text()));
+        assertThat(shell.out()).contains("SKIP");
+    }
+
+    @Test
+    void aPreviewScrollsForEverySevereFindingAndItsResultAgrees() {
+        new Scenario(Kind.STORED_CUT, 3).respond(shell.cluster, false);
+        MirrorResponse preview = shell.cluster.dryRun.join();
+        List<TopicResult> topics = new ArrayList<>(preview.topics());
+        for (int i = 0; i < 60; i++) {
+            Consequence consequence = i < 30 ? Consequence.DIFFERS : Consequence.LOSES;
+            topics.add(TopicResult.of(
+                    "t" + i,
+                    Errors.NONE,
+                    new StopForecast(
+                                    1,
+                                    FailoverLoss.UNKNOWN,
+                                    i == 0 ? 9_000L : 240_000L,
+                                    Map.of(StopForecast.DIFFERENCES, consequence + " " + i),
+                                    List.of(consequence),
+                                    i > 0)
+                            .toNotice("")));
+        }
+        shell.cluster.dryRun = CompletableFuture.completedFuture(withSevereWarnings(preview, topics));
+        shell.keyboard = question -> "n";
+        assertThat(run(shell, "failover prod --topics all")).isOne();
+        assertShowsSevere();
+        assertThat(shell.out().lines().filter(line -> line.contains("LOSES"))).hasSize(30);
+        assertThat(shell.out()).contains("up to 9 s old outside").doesNotContain("DIFFERS");
+
+        MirrorResponse result = (MirrorResponse) shell.cluster.answers.get(PrivateApi.STOP_MIRROR_TOPICS);
+        shell.cluster.answers.put(PrivateApi.STOP_MIRROR_TOPICS, withSevereWarnings(result, result.topics()));
+        assertThat(run(shell, "failover prod --topics all --yes")).isZero();
+        assertShowsSevere();
+    }
+
+    @Test
+    void aCheckShowsItsSevereWarningsBesideItsFirstProblem() {
+        new Scenario(Kind.STORED_CUT, 3).respond(shell.cluster, false);
+        CheckClusterMirrorResponse checked =
+                (CheckClusterMirrorResponse) shell.cluster.answers.get(PrivateApi.CHECK_CLUSTER_MIRROR);
+        List<MirrorFinding> findings = new ArrayList<>(checked.findings());
+        Stream.of(FindingKind.values())
+                .limit(8)
+                .forEach(kind -> findings.add(
+                        kind.of(Severity.ERROR, StatusCode.BELOW_MIN_ISR.of("a long remedy ".repeat(20)))));
+        SEVERE.forEach(notice -> findings.add(FindingKind.CUT.of(Severity.WARNING, notice)));
+        shell.cluster.answers.put(PrivateApi.CHECK_CLUSTER_MIRROR, checked.with(null, findings));
+        assertThat(run(shell, "check prod")).isOne();
+        assertShowsSevere();
+        assertThat(shell.out()).containsOnlyOnce("Problem:");
+        assertThat(run(shell, "check prod --verbose")).isOne();
+        assertThat(shell.out()).containsIgnoringWhitespaces("since, and may skip work");
+    }
+
+    private static String receipt(String topic, int stopId, int lost, String more) {
+        return """
+        {"mirror":"prod","topic":"%s","stopId":%d,"stoppedAtMs":%d,%s,
+         "partitions":[{"partition":0,"recordsBehind":%d,"sourceEndAgeMs":0,"msBehind":500}]}"""
+                .formatted(topic, stopId, Scenario.STOPPED_AT_MS + stopId * 60_000L, more, lost);
+    }
+
+    @Test
+    void aReceiptKeepsFailoversApartAndTakesNoAgeFromAnUnreadTopic() {
+        new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
+        List<String> receipts = List.of(
+                receipt("old", 1, 50, "\"cut\":{\"ageMs\":51000}"),
+                receipt(
+                        "in",
+                        2,
+                        6,
+                        "\"cut\":{\"ageMs\":12000},\"differences\":[\"torn\"],\"maySkip\":[\"CUT_TOPICS_TORN\"]"),
+                receipt("out", 2, 250, "\"offsetsAgeMs\":7000,\"groups\":[{\"group\":\"g\"}]"),
+                receipt("unread", 2, 0, "\"offsetsAgeMs\":240000,\"groups\":[]"));
+        shell.cluster.answers.put(
+                PrivateApi.READ_MIRROR_LEDGER, new ReadMirrorLedgerResponse((short) 0, null, receipts, -1, List.of()));
+        assertThat(run(shell, "receipt prod")).isZero();
+        assertFits(shell.out());
+        assertThat(shell.out())
+                .startsWith("3 topics failed over at")
+                .containsPattern("Records lost +256")
+                .containsPattern("Stopped before +old")
+                .contains("12 s old", "7 s old", "SKIP")
+                .containsIgnoringWhitespaces("lost then: 50");
+        assertThat(run(shell, "receipt prod --topics old")).isZero();
+        assertThat(shell.out()).contains("51 s old").doesNotContain("SKIP");
+    }
+
+    @Test
+    void aVerboseDryRunDoesNotCountStoppedTopics() {
+        new Scenario(Kind.HEALTHY, 3).respond(shell.cluster, false);
+        MirrorResponse preview = shell.cluster.dryRun.join();
+        List<TopicResult> topics = new ArrayList<>(preview.topics());
+        topics.add(TopicResult.of("old", Errors.NONE, StatusCode.NOTHING_TO_STOP.of()));
+        shell.cluster.dryRun = CompletableFuture.completedFuture(preview.with(topics, List.of()));
+        assertThat(run(shell, "failover prod --topics all --dry-run --verbose")).isZero();
+        assertThat(shell.out()).containsIgnoringWhitespaces("stopped 3 topics").contains("old: ");
     }
 
     @Test

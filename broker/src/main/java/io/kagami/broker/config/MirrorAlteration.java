@@ -9,9 +9,9 @@ import io.kagami.broker.core.cluster.Refusal;
 import io.kagami.broker.core.cluster.TopicImage;
 import io.kagami.broker.core.security.Access;
 import io.kagami.mirror.MirrorSpec;
+import io.kagami.mirror.config.MirrorConfig;
 import io.kagami.mirror.config.MirrorKey;
 import io.kagami.mirror.config.admission.ConfigAdmission;
-import io.kagami.mirror.core.TopicSelector;
 import io.kagami.mirror.core.role.Command;
 import io.kagami.mirror.core.role.RoleRules;
 import io.kagami.mirror.credentials.SecretReuse;
@@ -81,7 +81,7 @@ public final class MirrorAlteration {
         }
         List<String> notes = new ArrayList<>();
         admitted.warnings().forEach(warning -> notes.add("Warning: " + warning));
-        paused(name, admitted.config().exclude()).ifPresent(notes::add);
+        paused(name, admitted.config()).ifPresent(notes::add);
         Refusal note = notes.isEmpty() ? null : new Refusal((short) 0, String.join("\n", notes));
         if (validateOnly) {
             return CompletableFuture.completedFuture(note);
@@ -149,12 +149,12 @@ public final class MirrorAlteration {
     }
 
     /** A note on the running topics that the exclude list pauses. */
-    Optional<String> paused(String mirror, TopicSelector exclude) {
+    Optional<String> paused(String mirror, MirrorConfig config) {
         List<String> topics = cluster.image().topics().values().stream()
                 .filter(topic ->
                         RoleRules.decide(topic.role(), Command.EXCLUDE, mirror).proceeds())
                 .map(TopicImage::name)
-                .filter(topic -> exclude.excludedBy(topic) != null)
+                .filter(topic -> config.exclude().excludedBy(topic) != null)
                 .sorted()
                 .toList();
         if (topics.isEmpty()) {
@@ -163,6 +163,9 @@ public final class MirrorAlteration {
         String named = String.join(", ", topics.subList(0, Math.min(NAMED_MAX, topics.size())));
         String more = topics.size() > NAMED_MAX ? " and " + (topics.size() - NAMED_MAX) + " more" : "";
         return Optional.of("topics.exclude matches running topics, which are paused: " + named + more
-                + "; they stay read-only until failover");
+                + "; they stay read-only until failover"
+                + (config.keepsCut()
+                        ? ". They leave the consistent cut, so a failover can tear the transactions that use them, and groups can skip work"
+                        : ""));
     }
 }

@@ -121,7 +121,7 @@ public final class MirrorApplication {
             MirrorAlteration alteration = new MirrorAlteration(cluster, admission);
             admitted = alteration.admit(mirror, requested, request.dryRun(), access);
             refuseDestructive(mirror, admitted.config());
-            alteration.paused(name, admitted.config().exclude()).ifPresent(warnings::add);
+            alteration.paused(name, admitted.config()).ifPresent(warnings::add);
         }
         warnings.addAll(admitted.warnings());
         warnings.addAll(globWarnings(definition));

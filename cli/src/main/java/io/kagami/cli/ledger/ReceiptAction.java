@@ -106,11 +106,13 @@ public final class ReceiptAction extends MirrorAction {
                 .toList();
     }
 
-    /** An earlier failover, such as a drill, is left out of the total unless there is no other. */
+    /** Shows the latest failover. Topics that are mirrored again, as after a drill, count only if there are no others. */
     private Answer summary(Map<String, Map<String, Object>> last, List<String> mirroredAgain) {
         Map<String, Map<String, Object>> current = new TreeMap<>(last);
         mirroredAgain.forEach(current::remove);
-        Answer answer = new ReceiptSummary(current.isEmpty() ? last : current).answer(screen);
+        List<ReceiptSummary> failovers = ReceiptSummary.byFailover(current.isEmpty() ? last : current);
+        Answer answer = failovers.get(0).answer(screen);
+        ReceiptSummary.addEarlier(answer, failovers.subList(1, failovers.size()));
         return mirroredAgain.isEmpty()
                 ? answer
                 : answer.fact(
@@ -129,7 +131,7 @@ public final class ReceiptAction extends MirrorAction {
         } else if (isConcise()) {
             print(summary(last, mirroredAgain).next("For the offsets", offsets).lines(0));
         } else if (screen.live() && !byPartition) {
-            print(new ReceiptSummary(last).lines(screen));
+            ReceiptSummary.byFailover(last).forEach(failover -> print(failover.lines(screen)));
             print(List.of("For offsets, run: " + offsets));
         } else {
             print(LedgerRows.receipts(last.values()).lines());

@@ -2,10 +2,12 @@ package io.kagami.cli.ledger;
 
 import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.CutFacts;
+import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.GapFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.LossTable;
 import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.OffsetFacts;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.cli.wire.Ledger;
@@ -23,12 +25,21 @@ import java.util.function.Predicate;
 
 /** The failover receipts of a mirror for a terminal: the total loss, the largest losses, and each difference once. */
 public final class ReceiptSummary {
-    private record Note(String kind, String topic, String text, Consequence consequence) {}
+    private static final String REMARK = "remark";
+
+    /** A failover of very many topics has several stop IDs, whose topics become writable together. */
+    private static final long SAME_FAILOVER_MS = 1_000;
+
+    private record Note(String kind, String topic, String text, Consequence consequence) {
+        String sentence() {
+            return kind.equals(REMARK) ? text : "differs from the source: " + text;
+        }
+    }
 
     private final Map<String, FailoverLoss> losses = new LinkedHashMap<>();
     private final List<Note> notes = new ArrayList<>();
     private final LongSummaryStatistics times = new LongSummaryStatistics();
-    private final List<Long> agesMs = new ArrayList<>();
+    private final List<OffsetFacts.Topic> offsets = new ArrayList<>();
     /** The key {@code cut} of the receipts that have it, by topic. */
     private final Map<String, Map<?, ?>> cuts = new LinkedHashMap<>();
 
@@ -48,7 +59,7 @@ public final class ReceiptSummary {
                     .filter(each -> each.get("remark") != null)
                     .map(each -> each.get("remark").toString())
                     .distinct()
-                    .forEach(remark -> notes.add(new Note("remark", topic, remark, Consequence.LOSES)));
+                    .forEach(remark -> notes.add(new Note(REMARK, topic, remark, Consequence.LOSES)));
             for (Map<?, ?> partition : partitions) {
                 if (partition.get("offsetGap") instanceof Map<?, ?> gap) {
                     gaps.add(gap);
@@ -61,24 +72,30 @@ public final class ReceiptSummary {
             cutMissed |= Boolean.TRUE.equals(receipt.get("cutMissed"));
             if (receipt.get("cut") instanceof Map<?, ?> cut) {
                 cuts.put(topic, cut);
+                offsets.add(new OffsetFacts.Topic(number(cut, "ageMs"), false, true));
             } else if (receipt.get("offsetsAgeMs") instanceof Long ageMs) {
-                agesMs.add(ageMs);
+                boolean unread =
+                        LedgerRows.objects(receipt.get("groups")).isEmpty() && number(receipt, "groupsOmitted") <= 0;
+                offsets.add(new OffsetFacts.Topic(ageMs, unread, false));
             }
             if (receipt.get("differences") instanceof List<?> differences) {
-                addDifferences(topic, differences, LedgerRows.objects(receipt.get("differenceCodes")));
+                addDifferences(topic, differences, receipt);
             }
         });
     }
 
-    /** @param codes empty in a receipt of an earlier release */
-    private void addDifferences(String topic, List<?> texts, List<Map<?, ?>> codes) {
+    /** A receipt of an earlier release has no codes, so any of its differences may be the one by which groups skip work. */
+    private void addDifferences(String topic, List<?> texts, Map<String, Object> receipt) {
+        List<Map<?, ?>> codes = LedgerRows.objects(receipt.get("differenceCodes"));
+        boolean maySkip = Boolean.TRUE.equals(receipt.get("cutMissed"))
+                || (receipt.get("maySkip") instanceof List<?> causes && !causes.isEmpty());
+        Consequence assumed = maySkip ? Consequence.SKIPS : Consequence.DIFFERS;
         for (int i = 0; i < texts.size(); i++) {
-            Map<?, ?> code =
-                    i < codes.size() ? codes.get(i) : Map.of("code", "difference", "consequence", Consequence.DIFFERS);
+            Map<?, ?> code = i < codes.size() ? codes.get(i) : Map.of("code", assumed, "consequence", assumed);
             notes.add(new Note(
                     String.valueOf(code.get("code")),
                     topic,
-                    "differs from the source: " + texts.get(i),
+                    String.valueOf(texts.get(i)),
                     Consequence.named(String.valueOf(code.get("consequence")))));
         }
     }
@@ -88,6 +105,42 @@ public final class ReceiptSummary {
         Map<String, Map<String, Object>> last = new TreeMap<>();
         new Ledger(wire).receipts(mirror, topics, receipt -> last.put(String.valueOf(receipt.get("topic")), receipt));
         return last;
+    }
+
+    /** One summary for each failover, the latest first. All drains share one, because a drain can stop each topic at a time of its own. */
+    static List<ReceiptSummary> byFailover(Map<String, Map<String, Object>> receipts) {
+        Map<Long, Map<String, Map<String, Object>>> byStop = new TreeMap<>();
+        receipts.forEach((topic, receipt) -> byStop.computeIfAbsent(
+                        Boolean.TRUE.equals(receipt.get("drained")) ? Long.MIN_VALUE : number(receipt, "stopId"),
+                        id -> new TreeMap<>())
+                .put(topic, receipt));
+        List<Map<String, Map<String, Object>>> failovers = new ArrayList<>();
+        long endMs = Long.MIN_VALUE;
+        for (Map<String, Map<String, Object>> stop : byStop.values()) {
+            ReceiptSummary part = new ReceiptSummary(stop);
+            if (part.times.getMin() > endMs) {
+                failovers.add(new TreeMap<>());
+            }
+            failovers.get(failovers.size() - 1).putAll(stop);
+            endMs = part.isDrained() ? Long.MIN_VALUE : part.times.getMax() + SAME_FAILOVER_MS;
+        }
+        return failovers.stream()
+                .map(ReceiptSummary::new)
+                .sorted(Comparator.comparingLong(summary -> -summary.times.getMax()))
+                .toList();
+    }
+
+    /** Names the topics and the loss of failovers that the screen does not count. */
+    static void addEarlier(Answer answer, List<ReceiptSummary> earlier) {
+        Map<String, FailoverLoss> lost = new TreeMap<>();
+        earlier.forEach(summary -> lost.putAll(summary.losses));
+        if (!lost.isEmpty()) {
+            answer.fact(
+                    "Stopped before",
+                    TopicNotes.names(List.copyOf(lost.keySet()))
+                            + "; not counted above, but shown with --verbose or --topics; records lost then: "
+                            + LossFacts.records(LossFacts.total(lost.values())));
+        }
     }
 
     Answer answer(Screen screen) {
@@ -112,17 +165,23 @@ public final class ReceiptSummary {
                             .mapToLong(cut -> number(cut, "ageMs"))
                             .max()
                             .orElseThrow(),
-                    cuts.values().stream().anyMatch(cut -> Boolean.TRUE.equals(cut.get("counted"))),
                     cuts.size() == losses.size() ? "" : " only by " + TopicNotes.names(List.copyOf(cuts.keySet())));
         }
-        if (isDrained() && !agesMs.isEmpty()) {
+        if (isDrained() && !offsets.isEmpty()) {
             answer.fact("Group offsets", "synced by the drain");
         } else {
-            LossFacts.addOffsets(answer, agesMs.stream());
+            OffsetFacts.add(answer, offsets);
         }
+        CutFacts.addAssumption(answer, cuts.values().stream().anyMatch(cut -> Boolean.TRUE.equals(cut.get("counted"))));
         GapFacts.addResult(answer, gaps);
-        notes.stream().sorted(Comparator.comparing(Note::consequence)).forEach(note -> answer.findings()
-                .add(note.kind(), note.topic(), note.text()));
+        Findings findings = answer.findings();
+        notes.stream()
+                .filter(note -> !findings.hasWarning(note.kind(), note.text()))
+                .sorted(Comparator.comparing(Note::consequence))
+                .forEach(note -> {
+                    findings.add(note.kind(), note.topic(), note.sentence());
+                    findings.setConsequence(note.kind(), note.consequence());
+                });
     }
 
     private boolean isDrained() {
@@ -140,7 +199,7 @@ public final class ReceiptSummary {
         List<String> lines = new ArrayList<>();
         lines.add("Failed over " + when() + ".");
         lines.addAll(LossTable.lines(screen, losses));
-        LongSummaryStatistics ages = agesMs.stream().mapToLong(Long::longValue).summaryStatistics();
+        LongSummaryStatistics ages = OffsetFacts.agesOutsideCut(offsets);
         if (ages.getCount() > 0) {
             lines.add(
                     ages.getMin() < 0
@@ -149,7 +208,7 @@ public final class ReceiptSummary {
         }
         TopicNotes byText = new TopicNotes();
         cuts.forEach((topic, cut) -> byText.add(topic, LedgerRows.cut(cut)));
-        notes.forEach(note -> byText.add(note.topic(), note.text()));
+        notes.forEach(note -> byText.add(note.topic(), note.sentence()));
         byText.lines("  ").forEach(note -> lines.addAll(screen.fit(note)));
         return lines;
     }

@@ -5,6 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntFunction;
+import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -15,7 +16,7 @@ public final class Answer {
 
     private final Screen screen;
     private final List<String> verdict = new ArrayList<>();
-    private final Map<String, String> facts = new LinkedHashMap<>();
+    private final Map<String, Supplier<String>> facts = new LinkedHashMap<>();
     private final Findings findings = new Findings();
     private IntFunction<List<String>> table = rows -> List.of();
     private List<String> next = List.of();
@@ -31,6 +32,11 @@ public final class Answer {
     }
 
     public Answer fact(String label, String value) {
+        return lateFact(label, () -> value);
+    }
+
+    /** For a value that depends on findings that may be added later. */
+    Answer lateFact(String label, Supplier<String> value) {
         facts.put(label, value);
         return this;
     }
@@ -68,7 +74,7 @@ public final class Answer {
         verdict.forEach(line -> lines.add(screen.bold(line)));
         int width = facts.keySet().stream().mapToInt(String::length).max().orElse(0);
         facts.forEach((label, value) ->
-                lines.addAll(hanging(screen, "  " + label + " ".repeat(width - label.length() + 2), value)));
+                lines.addAll(hanging(screen, "  " + label + " ".repeat(width - label.length() + 2), value.get())));
         int rows =
                 screen.size().get().rows() - PROMPT_ROWS - reservedRows - lines.size() - height(screen, section(next));
         List<String> found = section(

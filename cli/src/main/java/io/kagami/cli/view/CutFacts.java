@@ -23,6 +23,9 @@ public final class CutFacts {
     /** The cut and the stored failover are null if the mirror has none. */
     public static void addStatus(Answer answer, CutStatus cut, StoredFailover stored) {
         ChoiceFacts.add(answer, stored);
+        if (StoredFailover.isLatest(stored)) {
+            answer.findings().setMaySkip();
+        }
         if (cut != null) {
             String command = StoredFailover.isConsistent(stored) ? "the failover" : "failover --consistent";
             answer.fact(LABEL, cut.isProven() ? cut.age() + " old; " + command + " goes back to it" : "none");
@@ -30,7 +33,7 @@ public final class CutFacts {
     }
 
     /** @param forecasts the notices {@link StatusCode#CUT_FORECAST} of all topics; not empty */
-    public static void addForecast(Answer answer, List<Notice> forecasts, boolean counted) {
+    public static void addForecast(Answer answer, List<Notice> forecasts) {
         long commits = sum(forecasts, "commits");
         long offsets = sum(forecasts, "offsets");
         long plain = sum(forecasts, "plainRecords");
@@ -43,13 +46,12 @@ public final class CutFacts {
         if (offsets > 0) {
             answer.fact(
                     "Truncation",
-                    counted(offsets, "offset") + " (" + Numbers.bytes(sum(forecasts, "bytes")) + ") with "
+                    Numbers.count(offsets) + " of the lost offsets (" + Numbers.bytes(sum(forecasts, "bytes")) + "), "
                             + (plain == 0
-                                    ? "no plain records"
-                                    : counted(plain, "plain record") + ", which count as lost")
+                                    ? "all transactional records or markers"
+                                    : "including " + counted(plain, "plain record"))
                             + salvage(forecasts.get(0)));
         }
-        addPromise(answer, counted);
     }
 
     /** @param refusal the notice {@link StatusCode#CUT_DISCARDS_MUCH} */
@@ -66,12 +68,12 @@ public final class CutFacts {
     /** An earlier release does not tell the transactions without input from the others. */
     private static String fate(List<Notice> forecasts) {
         if (!forecasts.get(0).values().containsKey("lostCommits")) {
-            return "; applications compute again only those with input from Kafka";
+            return "; applications compute again only those whose input was copied";
         }
         long lost = sum(forecasts, "lostCommits");
         return lost == 0
-                ? ", which applications compute again"
-                : "; up to " + Numbers.count(lost) + " of them had no input from Kafka, and stay lost";
+                ? "; they are computed again only if their input was copied"
+                : "; up to " + Numbers.count(lost) + " without input stay lost, as do those whose input is missing";
     }
 
     /** @param truncations the {@code truncated} objects of receipts */
@@ -95,21 +97,11 @@ public final class CutFacts {
     }
 
     /** @param scope empty if all topics of the screen have reached the cut */
-    public static void addReached(Answer answer, long ageMs, boolean counted, String scope) {
+    public static void addReached(Answer answer, long ageMs, String scope) {
         answer.fact(LABEL, "reached" + scope + "; it was " + LossText.durationRoundedUp(ageMs) + " old");
-        if (scope.isEmpty()) {
-            addPromise(answer, counted);
-        } else {
-            addAssumption(answer, counted);
-        }
     }
 
-    private static void addPromise(Answer answer, boolean counted) {
-        answer.fact("Group offsets", "from the cut; only consumers without transactions repeat work");
-        addAssumption(answer, counted);
-    }
-
-    private static void addAssumption(Answer answer, boolean counted) {
+    public static void addAssumption(Answer answer, boolean counted) {
         if (counted) {
             answer.fact("Assumption", StatusCode.CUT_COUNTED.of().cause());
         }

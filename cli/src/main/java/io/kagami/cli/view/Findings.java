@@ -3,10 +3,13 @@ package io.kagami.cli.view;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandContext;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
+import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -15,9 +18,16 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The findings of an {@link Answer}. Each is printed once with its subjects, and is whole or omitted. Many of one kind hide no other kind. */
+/**
+ * The findings of an {@link Answer}. Each is printed once with its subjects, and is whole or omitted. A kind is severe if it means lost records, torn
+ * transactions or skipped work. The other kinds give up their rows to it, and it is shown even if the screen must scroll.
+ */
 public final class Findings {
     private static final int SHOWN_PER_KIND = 10;
+
+    /** Severe, although they are no differences from the source, and so have no {@link Consequence}. */
+    private static final List<StatusCode> SEVERE_CODES = List.of(
+            StatusCode.CUT_AVAILABLE, StatusCode.CUT_ABSENT, StatusCode.CUT_DISCARDS_MUCH, StatusCode.PUSH_RECREATES);
 
     /** @param notice null unless the text suggests a command, which is completed once all topics are known */
     private record Finding(String label, String text, Notice notice) {
@@ -34,9 +44,14 @@ public final class Findings {
 
     private final Map<String, String> summaries = new LinkedHashMap<>();
     private final Set<String> minor = new LinkedHashSet<>();
+    private final Set<String> severe = new HashSet<>();
+    private final Set<String> reasons = new HashSet<>();
+    private final Set<String> kept = new HashSet<>();
 
     private Set<String> all = Set.of();
     private String mirror;
+    private boolean maySkip;
+    private boolean allSevere;
 
     /** Sets the topics that the verdict has named, so that a finding about all of them need not list them again. */
     public void concern(List<String> topics) {
@@ -61,6 +76,9 @@ public final class Findings {
     /** @param label precedes the text */
     public void add(String kind, String label, MirrorFinding found) {
         put(kind, Finding.of(label, found.text(), found.notice()), found.topic(), found.topic());
+        if (found.notice() != null) {
+            classify(kind, found.notice());
+        }
     }
 
     /**
@@ -69,10 +87,55 @@ public final class Findings {
      */
     public void addAbout(String subject, String topic, Notice notice) {
         put(notice.code(), Finding.of("", notice.text(), notice), subject, topic);
+        classify(notice.code(), notice);
     }
 
     public void addWarning(Notice notice) {
         put(notice.code(), Finding.of("Warning: ", notice.text(), notice), null, null);
+        classify(notice.code(), notice);
+    }
+
+    public boolean hasWarning(String kind, String text) {
+        return kinds.getOrDefault(kind, Map.of()).containsKey(Finding.of("Warning: ", text, null));
+    }
+
+    private void classify(String kind, Notice notice) {
+        setConsequence(kind, Consequence.of(notice));
+        if (SEVERE_CODES.stream().anyMatch(notice::is)) {
+            severe.add(kind);
+        }
+    }
+
+    /** For findings that were added without a notice. A kind can have several consequences. */
+    public void setConsequence(String kind, Consequence consequence) {
+        maySkip |= consequence == Consequence.SKIPS;
+        if (consequence == Consequence.LOSES || consequence == Consequence.SKIPS) {
+            severe.add(kind);
+        }
+    }
+
+    /** Records that consumers may skip work, although no finding may say so. */
+    public void setMaySkip() {
+        maySkip = true;
+    }
+
+    boolean maySkip() {
+        return maySkip;
+    }
+
+    /** The findings so far explain the verdict, so the first of them stays beside the severe ones. */
+    public void markAsReasons() {
+        reasons.addAll(kinds.keySet());
+    }
+
+    /** Shows at least one finding of a kind that may be severe. */
+    public void keep(String kind) {
+        kept.add(kind);
+    }
+
+    /** For a preview, which omits no severe finding. */
+    public void showAllSevere() {
+        allSevere = true;
     }
 
     /** Puts a kind first. Unless all findings fit, the summary replaces those of that kind, and is never omitted. */
@@ -101,19 +164,21 @@ public final class Findings {
         }));
     }
 
-    /** Exceeds the rows only if the summaries do, or else the first finding. */
+    /** Exceeds the rows only for the summaries, the severe and kept kinds, and the first finding. */
     List<String> lines(Screen screen, int rows) {
         List<String> others = kinds.keySet().stream()
                 .filter(kind -> !summaries.containsKey(kind))
                 .sorted(Comparator.comparing(minor::contains))
                 .toList();
         if (summaries.isEmpty()) {
-            return fit(screen, wrapKinds(screen, others.stream()), count(others), rows);
+            return fit(screen, others, count(others), rows);
         }
         List<String> whole = select(
-                wrapKinds(screen, Stream.concat(summaries.keySet().stream(), others.stream())),
+                screen,
+                Stream.concat(summaries.keySet().stream(), others.stream()).toList(),
                 count(kinds.keySet()),
-                SHOWN_PER_KIND);
+                SHOWN_PER_KIND,
+                severeLimit(rows));
         if (Answer.height(screen, whole) <= rows) {
             return whole;
         }
@@ -121,7 +186,9 @@ public final class Findings {
         summaries.values().forEach(text -> lines.addAll(Answer.hanging(screen, "- ", Printable.text(text))));
         lines.addAll(fit(
                 screen,
-                wrapKinds(screen, others.stream().filter(kind -> !minor.contains(kind))),
+                others.stream()
+                        .filter(kind -> severe.contains(kind) || !minor.contains(kind))
+                        .toList(),
                 count(others),
                 rows - Answer.height(screen, lines)));
         return lines;
@@ -131,34 +198,47 @@ public final class Findings {
         return selected.stream().mapToInt(kind -> kinds.get(kind).size()).sum();
     }
 
-    private List<List<List<String>>> wrapKinds(Screen screen, Stream<String> selected) {
-        return selected.map(kind -> kinds.getOrDefault(kind, Map.of()).entrySet().stream()
-                        .limit(SHOWN_PER_KIND)
-                        .map(finding -> wrap(screen, finding.getKey(), finding.getValue()))
-                        .toList())
-                .toList();
+    private int severeLimit(int rows) {
+        return allSevere ? Integer.MAX_VALUE : Math.max(1, rows);
     }
 
     /** @param total includes the findings that are already left out */
-    private List<String> fit(Screen screen, List<List<List<String>>> wrapped, int total, int rows) {
-        int perKind = SHOWN_PER_KIND;
-        int kindsShown = wrapped.size();
-        int kindsMin = summaries.isEmpty() ? 1 : 0;
-        List<String> lines = select(wrapped, total, perKind);
-        while (Answer.height(screen, lines) > rows && (perKind > 1 || kindsShown > kindsMin)) {
-            if (perKind > 1) {
-                perKind--;
-            } else {
-                kindsShown--;
-            }
-            lines = select(wrapped.subList(0, kindsShown), total, perKind);
+    private List<String> fit(Screen screen, List<String> candidates, int total, int rows) {
+        List<String> shown = new ArrayList<>(candidates);
+        List<String> optional = new ArrayList<>(candidates);
+        boolean hasSevere = optional.removeAll(severe);
+        if (!optional.isEmpty() && summaries.isEmpty() && (!hasSevere || reasons.contains(optional.get(0)))) {
+            optional.remove(0);
         }
-        return lines;
+        optional.removeAll(kept);
+        int perKind = SHOWN_PER_KIND;
+        int perSevereKind = severeLimit(rows);
+        // Each kind needs a row, so more than these cannot fit.
+        List<String> excess = optional.subList(Math.min(optional.size(), Math.max(0, rows)), optional.size());
+        shown.removeAll(Set.copyOf(excess));
+        excess.clear();
+        while (true) {
+            List<String> lines = select(screen, shown, total, perKind, perSevereKind);
+            if (Answer.height(screen, lines) <= rows) {
+                return lines;
+            } else if (perKind > 1) {
+                perKind--;
+            } else if (!optional.isEmpty()) {
+                shown.remove(optional.remove(optional.size() - 1));
+            } else if (perSevereKind > 1 && !allSevere) {
+                perSevereKind--;
+            } else {
+                return lines;
+            }
+        }
     }
 
-    private static List<String> select(List<List<List<String>>> wrapped, int total, int perKind) {
-        List<List<String>> shown =
-                wrapped.stream().flatMap(kind -> kind.stream().limit(perKind)).toList();
+    private List<String> select(Screen screen, List<String> selected, int total, int perKind, int perSevereKind) {
+        List<List<String>> shown = selected.stream()
+                .flatMap(kind -> kinds.getOrDefault(kind, Map.of()).entrySet().stream()
+                        .limit(severe.contains(kind) ? perSevereKind : perKind))
+                .map(finding -> wrap(screen, finding.getKey(), finding.getValue()))
+                .toList();
         List<String> lines = new ArrayList<>();
         shown.forEach(lines::addAll);
         if (total > shown.size()) {

@@ -1,12 +1,13 @@
 package io.kagami.cli.view;
 
+import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.LossText;
+import io.kagami.protocol.status.StoredFailover;
 import java.util.Collection;
-import java.util.LongSummaryStatistics;
+import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** The cost of a failover, before or after it, as facts of an {@link Answer}. */
 public final class LossFacts {
@@ -36,6 +37,7 @@ public final class LossFacts {
         FailoverLoss loss = total(byTopic.values());
         boolean later = loss.exact() && !loss.drained();
         answer.fact("Records lost", records(loss) + (later ? "; later writes to the source are not counted" : ""));
+        addUnbounded(answer, byTopic);
         if (!loss.exact() || loss.records() > 0) {
             FailoverLoss.missingSince(byTopic.values())
                     .ifPresent(time -> answer.fact("Loss begins", "no earlier than " + time));
@@ -57,16 +59,23 @@ public final class LossFacts {
         }
     }
 
-    /** @param agesMs of each topic's group offsets, -1 if unknown; empty if the mirror syncs no groups */
-    public static void addOffsets(Answer answer, Stream<Long> agesMs) {
-        LongSummaryStatistics ages = agesMs.mapToLong(Long::longValue).summaryStatistics();
-        if (ages.getCount() > 0) {
+    /** A few topics without an upper bound must not hide that of the others. */
+    private static void addUnbounded(Answer answer, Map<String, FailoverLoss> byTopic) {
+        Map<Boolean, List<String>> bounded = byTopic.keySet().stream()
+                .collect(Collectors.partitioningBy(topic ->
+                        byTopic.get(topic).exact() || byTopic.get(topic).windowMs() >= 0));
+        if (!bounded.get(false).isEmpty() && !bounded.get(true).isEmpty()) {
             answer.fact(
-                    "Group offsets",
-                    ages.getMin() < 0
-                            ? "of unknown age, so consumers may repeat any amount of work"
-                            : "up to " + LossText.durationRoundedUp(ages.getMax())
-                                    + " old; consumers repeat that work after a failover");
+                    "Unknown for",
+                    TopicNotes.names(bounded.get(false)) + "; in the other topics: "
+                            + records(total(
+                                    bounded.get(true).stream().map(byTopic::get).toList())));
         }
+    }
+
+    /** As {@link #records}, before a failover. Only its dry run counts what a stored consistent failover truncates. */
+    public static String atRisk(FailoverLoss loss, CutStatus cut, StoredFailover stored) {
+        boolean truncates = StoredFailover.isConsistent(stored) && cut != null && cut.isProven();
+        return records(loss) + (truncates ? "; the count excludes what the cut truncates" : "");
     }
 }

@@ -82,7 +82,7 @@ public enum StatusCode {
     CUT_AVAILABLE(
             "the mirror has a consistent cut, which is {age} old; this failover can tear or repeat transactions, unlike one with --consistent"),
     CUT_FORECAST(
-            "the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped<, of which {lostCommits} would not be computed again>;"
+            "the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped<, of which {lostCommits}, and any whose input is missing, would not be computed again>;"
                     + " {offsets} offsets ({bytes} bytes) with {plainRecords} plain records would be truncated< (salvage={salvage})>"),
     CUT_LOSES(
             "no application computes these again: {plainRecords} truncated plain records, and up to {lostCommits} dropped transactions without input offsets, counted per partition"),
@@ -606,6 +606,7 @@ public enum StatusCode {
             Remedy.FORCE),
     RECOPY_BEGAN("a recopy of {topics} began while the command ran", Remedy.REPEAT),
     ALREADY_STOPPED("the topic was already stopped at {time}: {receipt}"),
+    NOTHING_TO_STOP("the topic is already stopped"),
     STOP_WITHOUT_SOURCE("the source did not respond; a stop works without it, a drain does not"),
     STOP_AWAITS_LEADERS("the failover waits until all partitions of these topics have a leader: {names}"),
     STOP_BLOCKED("the failover would not finish now: {reason}"),

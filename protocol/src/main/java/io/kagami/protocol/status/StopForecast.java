@@ -4,15 +4,32 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * What a failover or drain would do to one topic. It travels as the optional values of {@link StatusCode#STOP_FORECAST}.
  *
  * @param offsetsAgeMs -1 if it is unknown, null if the mirror syncs no groups
  * @param findings a sentence for each kind of finding other than the lag and the age of the group offsets
+ * @param consequences those of the finding {@link #DIFFERENCES}
+ * @param unread whether it is known that no group has an offset for the topic
  */
-public record StopForecast(int partitions, FailoverLoss loss, Long offsetsAgeMs, Map<String, String> findings) {
+public record StopForecast(
+        int partitions,
+        FailoverLoss loss,
+        Long offsetsAgeMs,
+        Map<String, String> findings,
+        List<Consequence> consequences,
+        boolean unread) {
+    public static final String DIFFERENCES = "differences";
+    public static final String FAILED = "failed";
+
     private static final String FINDING = "finding.";
+
+    public StopForecast(int partitions, FailoverLoss loss, Long offsetsAgeMs, Map<String, String> findings) {
+        this(partitions, loss, offsetsAgeMs, findings, List.of(), false);
+    }
 
     /** @param text the whole forecast as a sentence */
     public Notice toNotice(String text) {
@@ -22,7 +39,13 @@ public record StopForecast(int partitions, FailoverLoss loss, Long offsetsAgeMs,
                 .with("records", loss.records())
                 .with("exact", loss.exact())
                 .with("windowMs", loss.windowMs())
-                .with("offsetsAgeMs", offsetsAgeMs);
+                .with("offsetsAgeMs", offsetsAgeMs)
+                .with("unread", unread ? true : null)
+                .with(
+                        "consequences",
+                        consequences.isEmpty()
+                                ? null
+                                : consequences.stream().map(Consequence::name).collect(Collectors.joining(",")));
         for (Map.Entry<String, String> finding : findings.entrySet()) {
             notice = notice.with(FINDING + finding.getKey(), finding.getValue());
         }
@@ -52,6 +75,11 @@ public record StopForecast(int partitions, FailoverLoss loss, Long offsetsAgeMs,
                         Long.parseLong(values.get("windowMs")),
                         0),
                 values.containsKey("offsetsAgeMs") ? Long.valueOf(values.get("offsetsAgeMs")) : null,
-                findings));
+                findings,
+                Stream.ofNullable(values.get("consequences"))
+                        .flatMap(names -> Stream.of(names.split(",")))
+                        .map(Consequence::named)
+                        .toList(),
+                Boolean.parseBoolean(values.get("unread"))));
     }
 }

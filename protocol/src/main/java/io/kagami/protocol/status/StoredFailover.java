@@ -28,6 +28,10 @@ public record StoredFailover(@Nullable String mode, @Nullable String offsetGap) 
         return stored != null && "consistent".equals(stored.mode);
     }
 
+    public static boolean isLatest(StoredFailover stored) {
+        return stored != null && "latest".equals(stored.mode());
+    }
+
     /** The configs, as an operator sets them. */
     public String text() {
         return (mode == null ? "" : "failover.mode=" + mode)

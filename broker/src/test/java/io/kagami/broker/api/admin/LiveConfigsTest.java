@@ -214,7 +214,11 @@ class LiveConfigsTest {
         }
         AlterConfigsResourceResponse answer = alter(MIRROR, "m", "topics.exclude", APPEND, "a.*");
         assertThat(answer.errorCode()).isZero();
-        assertThat(answer.errorMessage()).contains("paused: a1, a2;", "read-only until failover");
+        assertThat(answer.errorMessage())
+                .contains("paused: a1, a2;", "read-only until failover")
+                .doesNotContain("consistent cut");
+        assertThat(alter(MIRROR, "m", "failover.consistent", SET, "true").errorMessage())
+                .contains("paused: a1, a2;", "consistent cut");
         assertThat(alter(MIRROR, "m", "fetch.min.bytes", SET, "2").errorMessage())
                 .as("as long as the mirror has not paused them")
                 .contains("a1");

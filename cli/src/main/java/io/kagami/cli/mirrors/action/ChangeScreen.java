@@ -26,6 +26,9 @@ import java.util.stream.Stream;
 
 /** The screens for a command that changes topics, and for its dry run. */
 public record ChangeScreen(MirrorResponse response) {
+    /** The kind of the warnings without a code. */
+    public static final String WARNING = "warning";
+
     public List<TopicResult> accepted() {
         return response.topics().stream()
                 .filter(topic -> topic.errorCode() == 0)
@@ -75,6 +78,7 @@ public record ChangeScreen(MirrorResponse response) {
         if (!inUse.isEmpty()) {
             answer.verdict("Groups still consume " + counted(inUse));
         }
+        answer.findings().showAllSevere();
         return complete(answer, "The command would be refused for");
     }
 
@@ -177,6 +181,7 @@ public record ChangeScreen(MirrorResponse response) {
             }
             reasons(topic).forEach(cause -> findings.add(topic.topic(), cause));
         }
+        findings.markAsReasons();
     }
 
     /** A drain's timeout repeats its obstacles, unless they are applications, which have their own remedies. */
@@ -203,7 +208,7 @@ public record ChangeScreen(MirrorResponse response) {
                 findings.addWarning(notice);
             }
         }
-        withoutCode.forEach(text -> findings.add("warning", null, "Warning: " + text));
+        withoutCode.forEach(text -> findings.add(WARNING, null, "Warning: " + text));
     }
 
     /** Adds the causes of each topic, or its message if it has none. */

@@ -74,7 +74,12 @@ public record MirrorResult(
         String lowerCase = verb.toLowerCase(Locale.ROOT);
         if (!json && (!done.isEmpty() || wholeMirror)) {
             (dryRun
-                            ? heading("Dry run, nothing was changed. ", "The command would have " + lowerCase, done)
+                            ? heading(
+                                    "Dry run, nothing was changed. ",
+                                    "The command would have " + lowerCase,
+                                    done.stream()
+                                            .filter(topic -> !ChangeScreen.has(topic, StatusCode.NOTHING_TO_STOP))
+                                            .toList())
                             : screen.fit(sentence(verb, done)))
                     .forEach(screen.out()::println);
             losses(done).orElseGet(() -> notes(done)).forEach(screen.out()::println);

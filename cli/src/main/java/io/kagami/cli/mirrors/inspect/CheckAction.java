@@ -146,7 +146,8 @@ public final class CheckAction extends MirrorAction {
                         checked.offsetsAgeMs() < 0
                                 ? "The age of the group offsets is unknown."
                                 : "Group offsets are up to " + Numbers.seconds(checked.offsetsAgeMs())
-                                        + " old; consumers would repeat the work since.");
+                                        + " old; consumers would repeat the work since"
+                                        + (new CheckScreen(checked).maySkip() ? ", and may skip work." : "."));
             }
             if (checked.cut() != null && checked.cut().isProven()) {
                 lines.add("The consistent cut is " + checked.cut().age() + " old.");

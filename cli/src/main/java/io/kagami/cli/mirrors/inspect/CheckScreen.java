@@ -5,19 +5,22 @@ import io.kagami.cli.view.Answer;
 import io.kagami.cli.view.CutFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.OffsetFacts;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.CheckClusterMirrorResponse;
 import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.Severity;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.FailoverLoss;
+import io.kagami.protocol.status.FindingKind;
 import io.kagami.protocol.status.MirrorHealth;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StoredFailover;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
-import java.util.stream.Stream;
 
 /** The screen of {@code check}. If the source cannot be read, that is the verdict, and its consequences are omitted. */
 final class CheckScreen {
@@ -46,6 +49,14 @@ final class CheckScreen {
     /** Whether anything but an outage keeps the mirror from being ready. */
     boolean hasProblems() {
         return findings.stream().anyMatch(finding -> finding.severity() != Severity.WARNING);
+    }
+
+    /** Whether consumers may skip work after the stored failover. */
+    boolean maySkip() {
+        return StoredFailover.isLatest(checked.failover())
+                || findings.stream()
+                        .anyMatch(finding ->
+                                finding.notice() != null && Consequence.of(finding.notice()) == Consequence.SKIPS);
     }
 
     /** @param described the checked topics; empty if they could not be described */
@@ -77,9 +88,10 @@ final class CheckScreen {
                     described.map(each -> Outage.loss(each, isOutage())).orElse(FailoverLoss.UNKNOWN);
             answer.fact(
                     "Records at risk",
-                    LossFacts.records(loss) + (hasProblems() ? "; the problems below may add to that" : ""));
+                    LossFacts.atRisk(loss, checked.cut(), checked.failover())
+                            + (hasProblems() ? "; the problems below may add to that" : ""));
         }
-        LossFacts.addOffsets(answer, Stream.ofNullable(checked.offsetsAgeMs()));
+        OffsetFacts.addAge(answer, checked.offsetsAgeMs());
         CutFacts.addStatus(answer, checked.cut(), checked.failover());
         source.ifPresent(state ->
                 answer.fact("Source", Outage.cause(state, screen.context().get())));
@@ -94,13 +106,16 @@ final class CheckScreen {
 
     private Answer withFindings(Answer answer) {
         for (MirrorFinding finding : findings) {
-            String kind = finding.kind()
+            String kind = finding.severity()
+                    + finding.kind()
                     + (finding.notice() == null ? "" : finding.notice().code());
-            answer.findings()
-                    .add(
-                            finding.severity() + kind,
-                            (finding.severity() == Severity.WARNING ? "Warning: " : "Problem: "),
-                            finding);
+            answer.findings().add(kind, (finding.severity() == Severity.WARNING ? "Warning: " : "Problem: "), finding);
+            if (finding.kind().equals(FindingKind.NOT_MIRRORED.name())) {
+                answer.findings().setConsequence(kind, Consequence.LOSES);
+            }
+            if (finding.severity() != Severity.WARNING) {
+                answer.findings().markAsReasons();
+            }
         }
         return answer;
     }

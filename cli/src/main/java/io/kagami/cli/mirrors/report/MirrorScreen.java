@@ -6,6 +6,7 @@ import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.MirrorSummary;
 import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.OffsetFacts;
 import io.kagami.cli.view.Screen;
 import io.kagami.cli.view.TopicNotes;
 import io.kagami.protocol.ForwardedTopic;
@@ -62,7 +63,13 @@ public final class MirrorScreen {
         LastCopies lastCopies = new LastCopies(mirror, topics);
         addRisk(answer, lastCopies.tailRecords());
         if (isMirroring()) {
-            LossFacts.addOffsets(answer, Stream.ofNullable(health.offsetsAgeMs()));
+            OffsetFacts.addAge(answer, health.offsetsAgeMs());
+            // Group offsets do not wait for the output in a partition that is not copied.
+            if (TopicSummary.mirrored(mirror).stream()
+                    .anyMatch(
+                            topic -> topic.partitionsIn(CopyState.FAILED) + topic.partitionsIn(CopyState.PAUSED) > 0)) {
+                answer.findings().setMaySkip();
+            }
             CutFacts.addStatus(answer, health.cut(), health.failover());
         }
         Map<String, FailoverLoss> lost = new LinkedHashMap<>();
@@ -105,7 +112,8 @@ public final class MirrorScreen {
     private void addRisk(Answer answer, long tailRecords) {
         String tail = Numbers.count(tailRecords) + " of stopped topics";
         if (isMirroring()) {
-            String mirrored = LossFacts.records(Outage.loss(mirror, !health.isConnected()));
+            String mirrored =
+                    LossFacts.atRisk(Outage.loss(mirror, !health.isConnected()), health.cut(), health.failover());
             answer.fact("Records at risk", tailRecords == 0 ? mirrored : tail + "; of mirrored topics: " + mirrored);
         } else if (tailRecords > 0) {
             answer.fact("Records at risk", tail + ", which only the source has");
@@ -132,6 +140,7 @@ public final class MirrorScreen {
                                 findings.addAbout(topic.name() + "-" + note.partition(), topic.name(), note.notice()));
             }
         }
+        findings.markAsReasons();
         Stream.concat(health.notes().stream(), health.held().stream())
                 .filter(this::hasOwnCause)
                 .forEach(notice -> findings.add(null, notice));

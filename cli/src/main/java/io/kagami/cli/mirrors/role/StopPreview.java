@@ -8,10 +8,12 @@ import io.kagami.cli.view.Findings;
 import io.kagami.cli.view.GapFacts;
 import io.kagami.cli.view.LossFacts;
 import io.kagami.cli.view.Numbers;
+import io.kagami.cli.view.OffsetFacts;
 import io.kagami.cli.view.Screen;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.Printable;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
@@ -19,8 +21,8 @@ import io.kagami.protocol.status.StopForecast;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /** The screen for the dry run of a failover or a drain. */
 final class StopPreview {
@@ -80,8 +82,11 @@ final class StopPreview {
                 .map(notice -> notice.values().get("source"))
                 .ifPresent(state -> answer.fact("Source", Printable.text(state)));
         change.addRefusals(answer.findings());
-        // A full screen omits its last findings, and these explain the verdict.
         blocked.forEach(topic -> addFindings(answer.findings(), topic));
+        answer.findings().markAsReasons();
+        answer.findings().showAllSevere();
+        // These name the source topics that are not mirrored, whether or not that is intended.
+        answer.findings().keep(ChangeScreen.WARNING);
         change.addWarnings(
                 answer.findings(),
                 notice -> !notice.is(StatusCode.STOP_WITHOUT_SOURCE) && !notice.is(StatusCode.CUT_COUNTED));
@@ -129,14 +134,14 @@ final class StopPreview {
                     "Records lost",
                     "none; the drain waits for lag 0 (now " + Numbers.count(lag.exact() ? lag.records() : -1) + ")");
             answer.fact("Afterwards", "writes to the source are no longer mirrored");
-        } else if (!cuts.isEmpty()) {
-            LossFacts.addLoss(answer, losses);
-            CutFacts.addForecast(answer, cuts, CutFacts.has(change.response().notices(), StatusCode.CUT_COUNTED));
         } else {
             LossFacts.addLoss(answer, losses);
-            LossFacts.addOffsets(
-                    answer,
-                    forecasts.values().stream().map(StopForecast::offsetsAgeMs).filter(Objects::nonNull));
+            if (!cuts.isEmpty()) {
+                CutFacts.addForecast(answer, cuts);
+            }
+            OffsetFacts.add(answer, stopped.stream().flatMap(this::offsets).toList());
+            CutFacts.addAssumption(
+                    answer, !cuts.isEmpty() && CutFacts.has(change.response().notices(), StatusCode.CUT_COUNTED));
         }
         GapFacts.addForecast(answer, stopped.stream().flatMap(topic -> topic.causes().stream()));
         List<TopicResult> forwarded = stopped.stream()
@@ -147,6 +152,13 @@ final class StopPreview {
                     "Forwarding",
                     "ends for " + ChangeScreen.names(forwarded) + "; producers on this cluster keep running");
         }
+    }
+
+    private Stream<OffsetFacts.Topic> offsets(TopicResult topic) {
+        StopForecast forecast = forecasts.get(topic.topic());
+        return Stream.ofNullable(forecast.offsetsAgeMs())
+                .map(ageMs -> new OffsetFacts.Topic(
+                        ageMs, forecast.unread(), ChangeScreen.has(topic, StatusCode.CUT_FORECAST)));
     }
 
     private void addFindings(Findings findings, TopicResult topic) {
@@ -162,6 +174,16 @@ final class StopPreview {
                 .filter(cause -> !cause.is(StatusCode.OFFSET_GAP_FORECAST))
                 .filter(cause -> !isOutage() || !Outage.explains(cause))
                 .forEach(cause -> Outage.addFinding(findings, topic.topic(), cause, isOutage()));
-        forecast.findings().forEach((kind, text) -> findings.add(kind, topic.topic(), text));
+        forecast.findings().forEach((name, text) -> {
+            List<Consequence> consequences =
+                    switch (name) {
+                        case StopForecast.DIFFERENCES -> forecast.consequences();
+                        case StopForecast.FAILED -> List.of(Consequence.LOSES);
+                        default -> List.of();
+                    };
+            String kind = name + consequences;
+            findings.add(kind, topic.topic(), text);
+            consequences.forEach(consequence -> findings.setConsequence(kind, consequence));
+        });
     }
 }

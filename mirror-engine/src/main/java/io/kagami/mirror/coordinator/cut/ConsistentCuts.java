@@ -317,6 +317,10 @@ public final class ConsistentCuts {
         return cutAgeMs + stored.header().map(CutRows.Header::plainLagMs).orElse(0L);
     }
 
+    public boolean includes(LocalTopic topic) {
+        return selection.isInside(topic);
+    }
+
     public void close() {
         keeper.close();
     }

@@ -33,6 +33,7 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -262,7 +263,9 @@ public final class Assessor {
         FailoverChoice.Mode mode = mirror.config().failover().mode();
         CutStatus cut = mode == FailoverChoice.Mode.CONSISTENT ? cuts.status() : null;
         if (cut != null && cut.isProven()) {
-            return offsetsAgeMs(topics, topic -> Optional.of(cuts.offsetsAgeMs(cut.ageMs())));
+            return offsetsAgeMs(
+                    topics,
+                    topic -> cuts.includes(topic) ? Optional.of(cuts.offsetsAgeMs(cut.ageMs())) : Optional.empty());
         }
         return offsetsAgeMs(
                 topics, mode == FailoverChoice.Mode.LATEST ? topic -> Optional.empty() : syncs.covered()::ageMs);
@@ -273,10 +276,19 @@ public final class Assessor {
         if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
             return null;
         }
-        LongSummaryStatistics ages = topics.stream()
-                .mapToLong(topic -> coveredAgeMs.apply(topic).orElseGet(() -> syncAgeMs(topic.name())))
-                .summaryStatistics();
-        return ages.getMin() < 0 ? -1 : ages.getMax();
+        Map<Boolean, LongSummaryStatistics> ages = topics.stream()
+                .collect(Collectors.partitioningBy(this::isUnread, Collectors.summarizingLong(topic -> coveredAgeMs
+                        .apply(topic)
+                        .orElseGet(() -> syncAgeMs(topic.name())))));
+        LongSummaryStatistics read = ages.get(false);
+        LongSummaryStatistics unread = ages.get(true);
+        return read.getMin() < 0 || unread.getMin() < 0 ? -1 : (read.getCount() > 0 ? read : unread).getMax();
+    }
+
+    /** Whether the last sync of the topic has found no group with an offset for it. */
+    boolean isUnread(LocalTopic topic) {
+        return !syncs.awaitsOffsets(topic.name())
+                && syncs.groupsOf(List.of(topic.name())).isEmpty();
     }
 
     long syncAgeMs(String topic) {

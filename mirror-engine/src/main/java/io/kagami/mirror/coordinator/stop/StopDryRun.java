@@ -30,6 +30,7 @@ import io.kagami.mirror.sync.moves.GroupsAtStop;
 import io.kagami.protocol.ForwardedTopic;
 import io.kagami.protocol.MirrorMessages.TopicResult;
 import io.kagami.protocol.client.ClusterMetadata;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.CutStatus;
 import io.kagami.protocol.status.FailoverLoss;
 import io.kagami.protocol.status.Notice;
@@ -175,7 +176,8 @@ final class StopDryRun {
         mirror.cluster().quorumProblem().map(StatusCode.QUORUM_UNAVAILABLE::of).ifPresent(stop.operation()::warn);
         List<LocalTopic> topics = stop.admit(statuses);
         StatusSnapshot known = assessor.withKnownLag(statuses);
-        stop.alreadyStopped().forEach(topic -> add(topic, "the topic is already stopped"));
+        stop.alreadyStopped()
+                .forEach(topic -> stop.add(TopicResult.of(topic, Errors.NONE, StatusCode.NOTHING_TO_STOP.of())));
         reportUnmirrored(view.metadata().map(SourceCluster::userTopics).orElse(Set.of()));
         return assessor.forecast(topics, statuses, stop.options()).thenCompose(forecast -> syncs.groupsAtStop()
                 .find(forecast.assessment().names(), stop.options().kind())
@@ -324,12 +326,21 @@ final class StopDryRun {
             String text = "as of the last sync" + (drain ? " (a drain syncs again)" : "") + ": "
                     + differences.stream().map(ReceiptDraft::text).collect(Collectors.joining("; "));
             facts.add(text);
-            findings.put("differences", text);
+            findings.put(StopForecast.DIFFERENCES, text);
         }
         FailoverLoss loss =
                 new FailoverLoss(-1, false, Math.max(lag, known.records()), exact, complete ? known.windowMs() : -1, 0);
         return new StopForecast(
-                        topic.partitions(), cut == null ? loss : cut.addTo(loss, topic.name()), offsetsAgeMs, findings)
+                        topic.partitions(),
+                        cut == null ? loss : cut.addTo(loss, topic.name()),
+                        offsetsAgeMs,
+                        findings,
+                        differences.stream()
+                                .map(Consequence::of)
+                                .distinct()
+                                .sorted()
+                                .toList(),
+                        assessor.isUnread(topic))
                 .toNotice(String.join("; ", facts));
     }
 
@@ -357,7 +368,7 @@ final class StopDryRun {
                 .map(part -> String.valueOf(part.id().partition()))
                 .toList();
         if (!failed.isEmpty()) {
-            findings.put("failed", "partition " + Texts.some(failed) + " is FAILED");
+            findings.put(StopForecast.FAILED, "partition " + Texts.some(failed) + " is FAILED");
         }
         return findings;
     }
