@@ -225,7 +225,7 @@ public record MirrorResult(
             return verb + " mirror " + mirror + ".";
         }
         List<String> names = done.stream().map(TopicResult::topic).toList();
-        return verb + " " + Numbers.of(names.size(), "topic") + " in mirror " + mirror + ": "
+        return verb + " " + Numbers.of(names.size(), "topic") + " in mirror " + mirror + (names.isEmpty() ? "." : ": ")
                 + (everyTopic ? String.join(", ", names) : TopicNotes.names(names));
     }
 
