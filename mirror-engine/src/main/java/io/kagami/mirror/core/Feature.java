@@ -30,6 +30,8 @@ public enum Feature {
     LAST_COPY(7),
     /** A stored cut says which topics are behind it, outside it or new. */
     CUT_STANDINGS(7),
+    /** A stored cut has positions in the source's internal topics. */
+    CUT_BOOKMARK(7),
     /** A receipt has the codes of its differences, and the offsets that its failover has truncated. */
     RECEIPT_CODES(7),
     /** A stored sync round has the source's partitions that the mirror has yet to create. */

@@ -28,7 +28,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The source's topics change while the mirror keeps a cut, with the default interval between discoveries. */
+/** The source's topics, or the mirror's coordinator, change while the mirror keeps a cut, with the default interval between discoveries. */
 class ChangingTopicsTest {
     private static final long LOSS_MS_MAX = 5_000;
     private static final String LEDGER = "t-ledger";
@@ -196,6 +196,56 @@ class ChangingTopicsTest {
             accounts.stream()
                     .filter(account -> world.topic(account) != null && hasCut(account))
                     .forEach(this::assertExact);
+        });
+    }
+
+    /** The job is in its second transaction throughout, so OffsetFetch withholds its offset from each successor. */
+    @ParameterizedTest
+    @ValueSource(ints = {1, 2})
+    void aNewCoordinatorDoesNotWaitForTheOpenTransaction(int version) {
+        simulate(3, version, () -> {
+            source.create("t-credits", 1);
+            start();
+            world.run(70_000);
+            for (int change = 0; change < 2; change++) {
+                transfer("t-credits");
+                world.failOver("__mirror_state", 0);
+                transfer("t-credits");
+                world.run(6_000);
+                assertRecent();
+                world.restartAll();
+                world.run(3_000);
+            }
+            source.log("t-credits", 0).delayMs = Integer.MAX_VALUE;
+            transfer("t-credits");
+            world.run(1_000);
+            failOver();
+
+            assertExact("t-credits");
+            assertThat(values("t-credits")).hasSize(4);
+            assertThat(values(JOB_OUTPUT)).hasSize(1);
+        });
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {Transactions.STATES, Transactions.OFFSETS})
+    void aNewCoordinatorWaitsIfTheRecordsSinceTheCutAreGone(String topic) {
+        simulate(1, 2, () -> {
+            start();
+            world.run(70_000);
+            world.kill(world.leader("__mirror_state", 0), false);
+            bank.begin();
+            bank.sendOffsets("bank", Map.of(new TopicPartition(LEDGER, 0), 0L));
+            bank.end(true);
+            bank.awaitCompletion();
+            source.logs(topic).forEach(log -> log.trim(Math.min(log.end, log.firstUnstable)));
+            world.restartAll();
+            world.run(20_000);
+            assertThat(world.operator.describe().health().cut().ageMs()).isGreaterThan(20_000);
+            // Fetching the withheld offset renews the floor, which can then wait for the next transaction too.
+            world.run(95_000);
+            assertRecent();
+            failOver();
         });
     }
 

@@ -86,6 +86,8 @@ final class CutKeeper {
     private boolean invalid;
     /** Whether the session must end without storing another cut. */
     private boolean outdated;
+    /** Whether a round has failed since the last cut. The next session then relies on nothing that is stored. */
+    private boolean distrusted;
     /** How far the log start offsets may follow the source's. */
     private ToLongFunction<PartitionName> sourceStarts = at -> 0;
     /** Why the last session has ended or could not start, until a cut is stored. */
@@ -218,7 +220,7 @@ final class CutKeeper {
                 .thenCompose(refreshed -> CutMembers.read(mirror, source, stored))
                 .thenCompose(members -> {
                     CutSession next = new CutSession(mirror, source, leaders, syncs, members, () -> sendHolds(false));
-                    return next.start().whenComplete((done, failure) -> {
+                    return next.start(distrusted ? null : stored).whenComplete((done, failure) -> {
                         partitions = next.partitions();
                         session = next;
                         if (failure != null) {
@@ -246,6 +248,7 @@ final class CutKeeper {
                     invalid |= Causes.of(failure) instanceof Halt halt
                             && halt.notice().is(StatusCode.CUT_MISMATCH)
                             && current.tracker().counts();
+                    distrusted = true;
                     endSession();
                     return CompletableFuture.failedFuture(failure);
                 })
@@ -296,6 +299,7 @@ final class CutKeeper {
                         sourceStarts = starts;
                         halted = null;
                         lost = null;
+                        distrusted = false;
                         stalledMs = cut.get().atMs() > provenAtMs ? 0 : stalledMs;
                         provenAtMs = cut.get().atMs();
                     }

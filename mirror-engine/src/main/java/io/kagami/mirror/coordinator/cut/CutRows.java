@@ -1,5 +1,6 @@
 package io.kagami.mirror.coordinator.cut;
 
+import io.kagami.mirror.coordinator.cut.core.Bookmark;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
@@ -25,6 +26,7 @@ final class CutRows {
     static final String HEADER = "h";
     static final String SCOPE = "n";
     static final String PRODUCERS = "p";
+    static final String BOOKMARK = "b";
     private static final String STANDING = "s/";
     private static final String TOPIC = "t/";
     private static final String GROUP = "g/";
@@ -213,6 +215,20 @@ final class CutRows {
 
     private static List<String> texts(ByteBuffer in) {
         return RowCodec.readList(in, RowCodec::readText);
+    }
+
+    static ByteBuffer bytes(Bookmark bookmark) {
+        return RowCodec.encode(out -> List.of(bookmark.offsets(), bookmark.states())
+                .forEach(positions -> out.uuid(positions.topicId()).list(positions.byPartition(), out::varlong)));
+    }
+
+    static Bookmark bookmark(ByteBuffer row) {
+        ByteBuffer in = row.duplicate();
+        return new Bookmark(positions(in), positions(in));
+    }
+
+    private static Bookmark.Positions positions(ByteBuffer in) {
+        return new Bookmark.Positions(RowCodec.readUuid(in), RowCodec.readList(in, ByteUtils::readVarlong));
     }
 
     static ByteBuffer bytes(Set<Long> producers) {

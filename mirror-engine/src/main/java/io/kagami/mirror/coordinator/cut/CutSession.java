@@ -1,8 +1,8 @@
 package io.kagami.mirror.coordinator.cut;
 
-import io.kagami.log.core.ControlRecord;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.Texts;
+import io.kagami.mirror.coordinator.cut.core.Bookmark;
 import io.kagami.mirror.coordinator.cut.core.Copying;
 import io.kagami.mirror.coordinator.cut.core.CutTracker;
 import io.kagami.mirror.coordinator.cut.core.SourceEnds;
@@ -10,7 +10,6 @@ import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.PartitionName;
 import io.kagami.mirror.core.cut.LogScan;
 import io.kagami.mirror.core.cut.Piece;
-import io.kagami.mirror.core.cut.PieceScan;
 import io.kagami.mirror.loop.Flow;
 import io.kagami.mirror.loop.Halt;
 import io.kagami.mirror.peer.LeaderCalls;
@@ -27,7 +26,6 @@ import io.kagami.protocol.Causes;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.client.admin.OffsetQuery;
 import io.kagami.protocol.records.BatchView;
-import io.kagami.protocol.records.RecordBatches;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
 import java.nio.ByteBuffer;
@@ -43,7 +41,6 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.SortedMap;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -68,7 +65,8 @@ final class CutSession {
     /** How long the commits of a group are ignored that the principal may not describe. */
     private static final long HIDDEN_MS = 60_000;
 
-    private static final int INFLATED_BYTES_MAX = 16 << 20;
+    /** A successor replays about this much more than it has missed. */
+    private static final long BOOKMARK_MS = 5_000;
 
     /** @param piecesFrom {@link Long#MAX_VALUE} outside the cut, where only the log's end matters */
     private record Scanned(PartitionName at, long piecesFrom) {}
@@ -111,6 +109,7 @@ final class CutSession {
     private int unlisted;
 
     private long expireAtMs;
+    private long bookmarkAtMs;
 
     /** @param sendHolds completes when all brokers have the present holds */
     CutSession(
@@ -211,8 +210,12 @@ final class CutSession {
         return tracker;
     }
 
-    /** Finds where to begin in each log, in the order that {@link CutTracker} requires. The first reads show a missing ACL before all groups are fetched. */
-    CompletableFuture<?> start() {
+    /**
+     * Finds where to begin in each log, in the order that {@link CutTracker} requires. The first reads show a missing ACL before all groups are fetched.
+     *
+     * @param predecessor null to start without the stored cut
+     */
+    CompletableFuture<?> start(StoredCut predecessor) {
         return list(
                         Stream.concat(followed().stream(), members.offsets().all().stream())
                                 .toList(),
@@ -229,13 +232,24 @@ final class CutSession {
                     members.states()
                             .all()
                             .forEach(at -> statePositions.put(at, ends.get(at).offset()));
+                    proposeBookmark();
                     return members.onTailFound();
                 })
-                .thenCompose(listed -> readOffsets())
+                .thenCompose(listed -> predecessor == null
+                        ? CompletableFuture.completedFuture(null)
+                        : SuccessionReader.read(mirror, sourceLogs, members, predecessor))
+                .thenCompose(replayed -> readOffsets())
                 .thenCompose(read -> sourceLogs.read(members.states().topicId(), statePositions, this::onStates))
                 .thenCompose(read -> readGroups(followed(), tracker::onFetched))
                 .thenAccept(CutSession::requireNone)
                 .exceptionallyCompose(failure -> CompletableFuture.failedFuture(classify(failure)));
+    }
+
+    private void proposeBookmark() {
+        bookmarkAtMs = mirror.executor().elapsedMs() + BOOKMARK_MS;
+        tracker.proposeBookmark(
+                members.offsets().topicId(),
+                new Bookmark.Positions(members.states().topicId(), List.copyOf(statePositions.values())));
     }
 
     /** The synced groups are requested by name, because a listing can miss a group. These offsets take effect without a barrier, so the topics are compared at once. */
@@ -259,6 +273,9 @@ final class CutSession {
      */
     CompletableFuture<Optional<Throwable>> round(BiConsumer<MirrorPartition, Cuts> scanned) {
         readFailure = null;
+        if (mirror.executor().elapsedMs() >= bookmarkAtMs) {
+            proposeBookmark();
+        }
         commits.takeShareOffsets().forEach(tracker::onShareOffsets);
         CompletableFuture<SourceEnds> ends = new CompletableFuture<>();
         return tolerate(() -> members.refresh()
@@ -369,14 +386,10 @@ final class CutSession {
             if (unreadable.error() == Errors.TOPIC_AUTHORIZATION_FAILED) {
                 return new Halt(StatusCode.CUT_DENIED.of(at.topic()));
             } else if (unreadable.error() == Errors.OFFSET_OUT_OF_RANGE) {
-                return new Halt(StatusCode.CUT_RECORDS_MISSED.of(name(at)));
+                return new Halt(StatusCode.CUT_RECORDS_MISSED.of(InternalBatches.name(at)));
             }
         }
         return cause;
-    }
-
-    private static String name(PartitionName at) {
-        return at.topic() + "-" + at.partition();
     }
 
     private static void require(Optional<Notice> problem) {
@@ -481,14 +494,8 @@ final class CutSession {
     }
 
     private void onOffsets(PartitionName at, BatchView batch) {
-        SortedMap<Long, OffsetRecord> records = new TreeMap<>();
-        if (!batch.control()) {
-            batch.forEach(INFLATED_BYTES_MAX, each -> mirror.internalRecords()
-                    .offset(each.key(), each.value())
-                    .ifPresent(offset -> records.put(each.offset(), offset)));
-        }
-        Piece piece = PieceScan.pieceOf(batch.bytes(), 0, ControlRecord.of(batch.bytes(), 0))
-                .orElse(null);
+        SortedMap<Long, OffsetRecord> records = InternalBatches.offsets(mirror.internalRecords(), batch);
+        Piece piece = InternalBatches.piece(batch);
         tracker.onOffsets(at, batch.lastOffset() + 1, piece, records);
         commits.onBatch(at, piece, records.values());
     }
@@ -506,7 +513,7 @@ final class CutSession {
                         if (position < ends.get(at).offset()) {
                             throw new Refused(
                                     Errors.OFFSET_NOT_AVAILABLE.code(),
-                                    "the high watermark of " + name(at) + " has fallen");
+                                    "the high watermark of " + InternalBatches.name(at) + " has fallen");
                         }
                     }));
         });
@@ -518,27 +525,15 @@ final class CutSession {
                 at,
                 from,
                 batches,
-                batch -> batch.forEach(INFLATED_BYTES_MAX, each -> mirror.internalRecords()
-                        .state(each.key(), each.value())
-                        .ifPresent(state -> require(tracker.onState(at.partition(), each.offset(), state, nowMs)))));
+                batch -> InternalBatches.states(
+                        mirror.internalRecords(),
+                        batch,
+                        (state, offset) -> require(tracker.onState(at.partition(), offset, state, nowMs))));
     }
 
     /** Returns the offset after the last batch. */
     private long decode(PartitionName at, long from, ByteBuffer batches, Consumer<BatchView> reader) {
-        long next = from;
-        try {
-            for (BatchView batch : RecordBatches.of(batches)) {
-                if (batch.baseOffset() != next || PieceScan.lacksRecords(batch.bytes(), 0, next) || !batch.valid()) {
-                    throw new Halt(StatusCode.CUT_RECORDS_MISSED.of(name(at)));
-                }
-                reader.accept(batch);
-                next = batch.lastOffset() + 1;
-            }
-        } catch (Halt e) {
-            throw e;
-        } catch (RuntimeException e) {
-            throw new Halt(StatusCode.CUT_RECORD_UNKNOWN.of(next, name(at), Texts.reason(e)));
-        }
+        long next = InternalBatches.read(at, from, batches, reader);
         requireRoom(tracker.sizeWithoutMarkers());
         return next;
     }

@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator.cut;
 import io.kagami.mirror.MirrorContext;
 import io.kagami.mirror.coordinator.cut.CutRows.Header;
 import io.kagami.mirror.coordinator.cut.CutRows.TopicCut;
+import io.kagami.mirror.coordinator.cut.core.Bookmark;
 import io.kagami.mirror.coordinator.cut.core.NeededInput;
 import io.kagami.mirror.coordinator.cut.core.ProvenCut;
 import io.kagami.mirror.core.Feature;
@@ -205,6 +206,11 @@ final class StoredCut {
         return producers;
     }
 
+    /** Empty without a cut, and before format version 9. */
+    Optional<Bookmark> bookmark() {
+        return header().map(any -> rows.get(CutRows.BOOKMARK)).map(CutRows::bookmark);
+    }
+
     List<GroupOffsets> groups() {
         return CutRows.groups(rows);
     }
@@ -266,6 +272,9 @@ final class StoredCut {
                     changes.put(CutRows.PRODUCERS, CutRows.bytes(cut.producersWithOffsets()));
                 }
             }
+            if (cut.bookmark() != null && mirror.cluster().supports(Feature.CUT_BOOKMARK)) {
+                changes.put(CutRows.BOOKMARK, CutRows.bytes(cut.bookmark()));
+            }
             changes.entrySet().removeIf(change -> Objects.equals(change.getValue(), rows.get(change.getKey())));
             if (bytes + growth(changes, StoredCut::bytes) > BYTES_MAX) {
                 throw new Halt(StatusCode.CUT_TOO_LARGE.of());
@@ -281,7 +290,7 @@ final class StoredCut {
                     "",
                     (cut.plainLagMs() + LAG_STEP_MS - 1) / LAG_STEP_MS * LAG_STEP_MS);
             boolean idle = !whole
-                    && changes.isEmpty()
+                    && changes.keySet().stream().allMatch(CutRows.BOOKMARK::equals)
                     && cut.plainLagMs() <= header.plainLagMs()
                     && header.counted() == cut.counted()
                     && Math.abs(wallMs - header.atMs()) < IDLE_MS;

@@ -92,7 +92,8 @@ class CutReleaseTest {
                 Map.of("t", List.of(PartitionCut.EMPTY, PartitionCut.EMPTY)),
                 List.of(new GroupOffsets("g", "t", true, Map.of())),
                 Map.of(),
-                Set.of());
+                Set.of(),
+                null);
         CutScope scope = new CutScope(List.of(CutScope.Topic.of(TOPIC)), NewTopics.NONE, List.of(), List.of());
         run(stored.replace(cut, scope, "", true, () -> true));
     }

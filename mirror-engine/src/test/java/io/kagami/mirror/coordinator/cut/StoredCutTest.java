@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.kagami.mirror.Ports;
+import io.kagami.mirror.coordinator.cut.core.Bookmark;
 import io.kagami.mirror.coordinator.cut.core.ProvenCut;
 import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.PartitionCut;
@@ -39,6 +40,7 @@ class StoredCutTest {
     private final MemoryStore store = new MemoryStore();
     private final Map<String, LocalTopic> locals = new HashMap<>();
     private boolean upgraded = true;
+    private Bookmark bookmark;
     private final LocalCluster cluster = Ports.port(
             LocalCluster.class,
             Map.of("supports", any -> upgraded, "topic", name -> Optional.ofNullable(locals.get((String) name[0]))));
@@ -63,7 +65,14 @@ class StoredCutTest {
     private ProvenCut cut(long endOffset, GroupOffsets... groups) {
         PartitionCut partition = new PartitionCut(0, endOffset, endOffset, List.of(), List.of(), null);
         return new ProvenCut(
-                loop.elapsedMs(), 0, false, Map.of("t", List.of(partition)), List.of(groups), Map.of(), Set.of());
+                loop.elapsedMs(),
+                0,
+                false,
+                Map.of("t", List.of(partition)),
+                List.of(groups),
+                Map.of(),
+                Set.of(),
+                bookmark);
     }
 
     private boolean replace(boolean whole, long endOffset, GroupOffsets... groups) {
@@ -89,6 +98,23 @@ class StoredCutTest {
                 .isEmpty();
     }
 
+    @Test
+    void theBookmarkWaitsForTheUpgradeAndCausesNoWrite() {
+        Bookmark first = new Bookmark(
+                new Bookmark.Positions(ID, List.of(1L, 2L)), new Bookmark.Positions(new Uuid(3, 4), List.of(5L)));
+        bookmark = first;
+        upgraded = false;
+        replace(true, 10);
+        assertThat(loaded().bookmark()).isEmpty();
+        upgraded = true;
+        replace(false, 11);
+        bookmark = new Bookmark(new Bookmark.Positions(ID, List.of(1L, 9L)), first.states());
+        replace(false, 11);
+        assertThat(loaded().bookmark()).contains(first);
+        replace(false, 12);
+        assertThat(loaded().bookmark()).contains(bookmark);
+    }
+
     private LocalTopic local(String name, int partitions, Uuid sourceId) {
         TopicRole role = new TopicRole.Mirrored("m", false, TopicRole.Refill.NONE, TopicRole.Trigger.NONE, Set.of());
         locals.put(name, new LocalTopic(name, ID, partitions, role, sourceId, 1, -1, 0));
@@ -105,7 +131,8 @@ class StoredCutTest {
                 place == Place.OUTSIDE ? Map.of("t", part) : Map.of("t", part, "u", part),
                 List.of(),
                 Map.of("u", new TopicStanding(place, transactional)),
-                Set.of(7L));
+                Set.of(7L),
+                null);
         CutScope scope = new CutScope(
                 List.of(SCOPE.topics().get(0), new CutScope.Topic("u", ID, 1, 0)),
                 new NewTopics(List.of(".*"), List.of("excluded"), Set.of("old")),

@@ -84,6 +84,14 @@ final class CutOffsets {
         withheld.stream().map(at -> new Key(group, at)).filter(stored).forEach(pending::add);
     }
 
+    /** It counts as fetched. See {@link Succession}. */
+    void onInherited(Write write, boolean inTransaction) {
+        apply(write);
+        if (inTransaction) {
+            markTransactional(write);
+        }
+    }
+
     /** Takes only the offsets that were pending, and returns their partitions. They can be later than the cut. */
     List<PartitionName> onRefetched(
             String group, Map<PartitionName, GroupPosition> offsets, Set<PartitionName> withheld) {

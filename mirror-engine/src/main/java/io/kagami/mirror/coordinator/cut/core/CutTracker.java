@@ -24,6 +24,7 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 
 /**
  * Decides which of the source's commits a failover keeps. Its state is never stored: after a failure, another tracker begins in mid-stream.
@@ -33,7 +34,7 @@ import java.util.stream.Stream;
  *
  * <p>What precedes the start counts as kept. No cut is proven until the logs of the start are stable up to the <em>floor</em>, a barrier that was read
  * after their first scans. All that was assumed, and all that it depends on, then lies below the cut. A later assumption is a {@link Doubt} about one
- * log, which waits for no open transaction elsewhere.
+ * log, which waits for no open transaction elsewhere. With a {@link Succession}, the start waits for none either.
  */
 public final class CutTracker {
     private static final int BARRIERS_MAX = 64;
@@ -49,6 +50,9 @@ public final class CutTracker {
     private final List<Barrier> barriers = new ArrayList<>();
 
     private final PlainGate plain = new PlainGate();
+    private final Bookmarks bookmarks = new Bookmarks();
+    /** Null if nothing is known about the commits before the tail. */
+    private Succession succession;
 
     private long lastBarrier;
     /** The last barrier after which the transaction log has been read to its end. */
@@ -59,6 +63,8 @@ public final class CutTracker {
     private Barrier admitted;
     /** Null while the next barrier is to become the floor. */
     private Barrier floor;
+    /** Null until a barrier follows both the end of the succession's commits and a complete read of the transaction log after the floor. */
+    private Barrier upperFloor;
 
     private boolean aboveFloor;
     private Stranded stranded;
@@ -81,6 +87,24 @@ public final class CutTracker {
         return topics;
     }
 
+    /** Must precede the tail of the transaction log, and the groups' offsets. */
+    public void onSuccession(Succession replayed) {
+        succession = replayed;
+    }
+
+    /**
+     * Later cuts get the present positions as their {@link Bookmark}. The first call must precede all records.
+     *
+     * @param states how far the transaction log has been read
+     */
+    public void proposeBookmark(Uuid offsetsTopicId, Bookmark.Positions states) {
+        List<Long> stable = logs.values().stream()
+                .filter(TrackedLog::isOffsetsLog)
+                .map(TrackedLog::stable)
+                .toList();
+        bookmarks.propose(new Bookmark(new Bookmark.Positions(offsetsTopicId, stable), states));
+    }
+
     /**
      * The group's offsets from before the first round.
      *
@@ -88,6 +112,9 @@ public final class CutTracker {
      */
     public void onFetched(String group, Map<PartitionName, GroupPosition> committed, Set<PartitionName> pending) {
         offsets.onFetched(group, committed, pending);
+        if (succession != null) {
+            succession.supplement(offsets, group, committed, pending);
+        }
     }
 
     /** They count as plain commits. */
@@ -143,6 +170,7 @@ public final class CutTracker {
 
     private void resetFloor() {
         floor = null;
+        upperFloor = null;
         aboveFloor = false;
     }
 
@@ -180,6 +208,13 @@ public final class CutTracker {
                 barriers.isEmpty() ? ends.readAtMs() : plainAtMs(barriers.get(barriers.size() - 1)));
         if (floor == null) {
             floor = barrier;
+        }
+        if (succession != null && upperFloor == null) {
+            succession.forgetOffsets();
+            upperFloor = succession.isComplete() && knownBarrier >= floor.number() ? barrier : null;
+        }
+        if (caughtUp) {
+            bookmarks.onBarrier(barrier);
         }
         doubts.forEach((log, doubt) -> {
             if (barrier.end(log) >= 0 && doubt.offer(barrier)) {
@@ -328,6 +363,9 @@ public final class CutTracker {
 
     /** One record of the transaction log. Returns why this tracker cannot continue, if it cannot. */
     public Optional<Notice> onState(int partition, long offset, StateRecord state, long nowMs) {
+        if (succession != null) {
+            succession.onState(state);
+        }
         return commits.onState(partition, offset, state, nowMs)
                 ? Optional.empty()
                 : Optional.of(StatusCode.CUT_MISMATCH.of("transactional ID " + Printable.of(state.transactionalId())));
@@ -459,6 +497,9 @@ public final class CutTracker {
         if (piece.isAmbiguous()) {
             topics.doubt(piece.log()).onAssumed(piece, commits.count());
         }
+        if (succession != null) {
+            succession.onAssumed(piece.offsets());
+        }
         keep(piece);
     }
 
@@ -565,7 +606,16 @@ public final class CutTracker {
     }
 
     private boolean isBelowFloor(TrackedLog log) {
-        return log.origin() == TrackedLog.Origin.FOUNDING && (floor.end(log) < 0 || log.stable() < floor.end(log));
+        return log.origin() == TrackedLog.Origin.FOUNDING
+                && (floor.end(log) < 0 || (log.stable() < floor.end(log) && !hasOnlyLaterPieces(log)));
+    }
+
+    /** Whether nothing that was assumed includes or has consumed one of the log's undecided pieces. */
+    private boolean hasOnlyLaterPieces(TrackedLog log) {
+        return isAdmitted(upperFloor)
+                && upperFloor.end(log) >= floor.end(log)
+                && log.end() >= upperFloor.end(log)
+                && succession.covers(log);
     }
 
     private boolean isProven() {
@@ -596,7 +646,8 @@ public final class CutTracker {
                         && plain.released() != null
                         && offsets.isComplete(at -> logs.get(at).topic().isInside())
                         && !mayLackInput()
-                ? Optional.of(topics.takeCut(admitted, plain.released().plainAtMs(), whole))
+                ? Optional.of(
+                        topics.takeCut(admitted, plain.released().plainAtMs(), bookmarks.at(plain.released()), whole))
                 : Optional.empty();
     }
 

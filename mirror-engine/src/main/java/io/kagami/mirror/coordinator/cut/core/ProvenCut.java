@@ -17,6 +17,7 @@ import java.util.Set;
  * @param offsets all of them, or those that have changed since the previous cut
  * @param standings by name, except those that are {@link TopicStanding#PLAIN}
  * @param producersWithOffsets see {@link OffsetProducers}
+ * @param bookmark null if none was proposed
  */
 public record ProvenCut(
         long atMs,
@@ -25,4 +26,5 @@ public record ProvenCut(
         Map<String, List<PartitionCut>> topics,
         List<GroupOffsets> offsets,
         Map<String, TopicStanding> standings,
-        Set<Long> producersWithOffsets) {}
+        Set<Long> producersWithOffsets,
+        Bookmark bookmark) {}

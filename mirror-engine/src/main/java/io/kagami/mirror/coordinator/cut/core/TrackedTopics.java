@@ -233,7 +233,7 @@ public final class TrackedTopics {
     }
 
     /** See {@link CutTracker#takeCut}. */
-    ProvenCut takeCut(Barrier admitted, long plainAtMs, boolean whole) {
+    ProvenCut takeCut(Barrier admitted, long plainAtMs, Bookmark bookmark, boolean whole) {
         Map<String, List<PartitionCut>> cuts = new HashMap<>();
         Map<String, TopicStanding> standings = new HashMap<>();
         for (TrackedTopic topic : topics.values()) {
@@ -262,6 +262,7 @@ public final class TrackedTopics {
                 cuts,
                 offsets.take(whole, topic -> cuts.getOrDefault(topic, List.of()).size()),
                 standings,
-                commits.producersWithOffsets());
+                commits.producersWithOffsets(),
+                bookmark);
     }
 }

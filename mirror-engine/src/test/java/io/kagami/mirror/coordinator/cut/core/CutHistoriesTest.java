@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.kagami.mirror.coordinator.cut.core.Source.Entry;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.Header.Kind;
 import io.kagami.mirror.core.cut.PartitionCut;
 import io.kagami.mirror.core.cut.TailScan;
@@ -48,11 +49,16 @@ class CutHistoriesTest {
         private final Map<PartitionName, Integer> lags = new HashMap<>();
         /** By input partition, as the stored rows would have them. */
         private final Map<PartitionName, Long> offsets = new HashMap<>();
+        /** The same, by topic. */
+        private final Map<String, GroupOffsets> rows = new HashMap<>();
 
         private final Set<String> halted = new TreeSet<>();
         private final List<Gap> gaps = new ArrayList<>();
 
         private Follower follower;
+        /** Whether a new tracker uses the last cut. */
+        private boolean succeeds;
+
         private boolean purges;
         /** How often a topic has come into the cut from outside. */
         private int entries;
@@ -82,8 +88,13 @@ class CutHistoriesTest {
         }
 
         void restart() {
-            follower =
-                    new Follower(source, random, requestSteps, source.stages < Source.STAGES ? NEW_TOPICS : Set.of());
+            follower = new Follower(
+                    source,
+                    random,
+                    requestSteps,
+                    source.stages < Source.STAGES ? NEW_TOPICS : Set.of(),
+                    succeeds ? last : null,
+                    rows.values());
             continued = false;
             halted.clear();
         }
@@ -151,8 +162,10 @@ class CutHistoriesTest {
             follower.tracker.takeCut(!continued).ifPresent(cut -> {
                 if (!continued) {
                     offsets.clear();
+                    rows.clear();
                 }
                 cut.offsets().forEach(group -> {
+                    rows.put(group.topic(), group);
                     offsets.keySet().removeIf(at -> at.topic().equals(group.topic()));
                     group.offsets()
                             .forEach((partition, value) ->
@@ -349,6 +362,45 @@ class CutHistoriesTest {
         assertThat(cuts).isGreaterThan(SEEDS * ROUNDS / 2);
         assertThat(entries).isGreaterThan(SEEDS / 2);
         assertThat(gaps).isGreaterThan(SEEDS / 2);
+    }
+
+    /** A suspended producer has a long transaction, or a commit of which only some markers are written. */
+    @ParameterizedTest
+    @ValueSource(ints = {100, 50, 0})
+    void aSuccessorsCutsAreExactWhileTransactionsStayOpen(int version2Percent) {
+        int pastRecords = 0;
+        int pastOffsets = 0;
+        for (int seed = 0; seed < SEEDS; seed++) {
+            Run run = new Run(seed, version2Percent, new int[] {0, 2, 10, 30}[seed % 4]);
+            run.succeeds = true;
+            run.failurePercent = seed % 7 == 0 ? 20 : 0;
+            run.compacts = seed % 5 == 0;
+            for (int i = 1; i <= 2 * ROUNDS; i++) {
+                if (i % 8 == 0) {
+                    run.lags.clear();
+                    run.copied.keySet().stream()
+                            .filter(at -> run.random.nextInt(8) == 0)
+                            .forEach(at -> run.lags.put(at, run.random.nextInt(60)));
+                    run.source.suspendAProducer();
+                }
+                if (run.random.nextInt(i % 8 < 2 ? 2 : 20) == 0) {
+                    run.source.run(run.random.nextInt(200));
+                    run.restart();
+                } else if (seed % 3 == 0 && run.random.nextInt(12) == 0) {
+                    run.changeATopic();
+                }
+                run.round();
+                List<PartitionName> passed = run.source.logs.keySet().stream()
+                        .filter(at -> run.continued && run.isInside(at) && run.follower.isStillOpen(at))
+                        .toList();
+                pastRecords += passed.isEmpty() ? 0 : 1;
+                pastOffsets += passed.stream().anyMatch(Follower::isOffsetsLog) ? 1 : 0;
+            }
+            run.resume();
+            run.finish(20);
+        }
+        assertThat(pastRecords).isGreaterThan(SEEDS);
+        assertThat(pastOffsets).isGreaterThan(SEEDS / 10);
     }
 
     /** Some markers are several rounds late, and hold back what follows them. */

@@ -3,6 +3,7 @@ package io.kagami.mirror.coordinator.cut.core;
 import io.kagami.mirror.coordinator.cut.core.Source.Entry;
 import io.kagami.mirror.core.Cuts;
 import io.kagami.mirror.core.PartitionName;
+import io.kagami.mirror.core.cut.GroupOffsets;
 import io.kagami.mirror.core.cut.LogScan;
 import io.kagami.mirror.core.cut.Piece;
 import io.kagami.mirror.core.cut.PieceScan;
@@ -11,7 +12,9 @@ import io.kagami.mirror.ports.InternalRecords;
 import io.kagami.mirror.ports.InternalRecords.OffsetRecord;
 import io.kagami.protocol.status.Notice;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -20,8 +23,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.apache.kafka.common.Uuid;
 
 /** Feeds one tracker in the order of a session, while the source goes on between any two requests. */
 final class Follower {
@@ -45,14 +50,23 @@ final class Follower {
     private final Map<PartitionName, Set<Long>> open = new HashMap<>();
 
     private final Set<String> unprepared = new TreeSet<>();
+    private final Set<PartitionName> openAtStart = new HashSet<>();
     private final int[] statePositions;
     private final List<Notice> problems = new ArrayList<>();
 
     /**
      * @param requestSteps the most that the source does during one request, which is also the width of an anchor
      * @param later the topics that join later
+     * @param stored null without a predecessor
+     * @param rows all offsets of that cut
      */
-    Follower(Source source, Random random, int requestSteps, Set<String> later) {
+    Follower(
+            Source source,
+            Random random,
+            int requestSteps,
+            Set<String> later,
+            ProvenCut stored,
+            Collection<GroupOffsets> rows) {
         this.source = source;
         this.random = random;
         this.requestSteps = requestSteps;
@@ -63,6 +77,9 @@ final class Follower {
         for (PartitionName at : founding) {
             joined.put(at.topic(), Source.PARTITIONS);
             piecesFrom.put(at, source.lastStable(at));
+            if (source.lastStable(at) < source.logs.get(at).size()) {
+                openAtStart.add(at);
+            }
             source.run(random.nextInt(2));
             if (isOffsetsLog(at)) {
                 tracker.onOffsets(at, piecesFrom.get(at), null, new TreeMap<>());
@@ -70,10 +87,50 @@ final class Follower {
         }
         request();
         statePositions = stateEnds();
+        proposeBookmark();
+        if (stored != null) {
+            succeed(stored, rows);
+        }
         for (int stage = 0; stage < Source.STAGES; stage++) {
             request();
             fetch(stage, tracker::onFetched);
         }
+    }
+
+    private void proposeBookmark() {
+        tracker.proposeBookmark(
+                Uuid.ZERO_UUID,
+                new Bookmark.Positions(
+                        Uuid.ZERO_UUID,
+                        IntStream.of(statePositions).asLongStream().boxed().toList()));
+    }
+
+    private void succeed(ProvenCut stored, Collection<GroupOffsets> rows) {
+        Succession succession = new Succession(
+                source.logs.keySet().stream()
+                        .filter(at -> at.partition()
+                                < stored.topics()
+                                        .getOrDefault(at.topic(), List.of())
+                                        .size())
+                        .collect(Collectors.toSet()),
+                rows);
+        for (int partition = 0; partition < Source.PARTITIONS; partition++) {
+            PartitionName at = new PartitionName(InternalRecords.OFFSETS_TOPIC, partition);
+            request();
+            source.logs.get(at).stream()
+                    .skip(stored.bookmark().offsets().byPartition().get(partition))
+                    .forEach(entry -> decode(entry, (piece, records) -> succession.replay(at, piece, records)));
+            request();
+            source.states.get(partition).stream()
+                    .skip(stored.bookmark().states().byPartition().get(partition))
+                    .forEach(succession::replay);
+        }
+        tracker.onSuccession(succession);
+    }
+
+    /** Whether a transaction that was open in the log at the start still is. */
+    boolean isStillOpen(PartitionName at) {
+        return openAtStart.contains(at) && source.lastStable(at) == piecesFrom.get(at);
     }
 
     static boolean isOffsetsLog(PartitionName at) {
@@ -157,6 +214,7 @@ final class Follower {
      * @param failurePercent how often a read of the source ends early
      */
     Optional<Notice> round(long nowMs, Runnable copy, Map<PartitionName, Integer> copied, int failurePercent) {
+        proposeBookmark();
         if (random.nextInt(100) >= failurePercent) {
             enter();
             tracker.onEnds(readEnds(nowMs)).ifPresent(problems::add);
@@ -227,18 +285,17 @@ final class Follower {
 
     private void readOffsets(PartitionName at, int toOffset) {
         for (Entry entry : source.logs.get(at).subList((int) tracker.scannedOffset(at), toOffset)) {
-            long offset = entry.header.offset();
-            SortedMap<Long, OffsetRecord> records =
-                    new TreeMap<>(entry.commit == null ? Map.of() : Map.of(offset, entry.commit));
-            entry.header.sendTo((header, position, control) -> {
-                tracker.onOffsets(
-                        at,
-                        offset + 1,
-                        PieceScan.pieceOf(header, position, control).orElseThrow(),
-                        records);
-                return true;
-            });
+            decode(entry, (piece, records) -> tracker.onOffsets(at, entry.header.offset() + 1, piece, records));
         }
+    }
+
+    private static void decode(Entry entry, BiConsumer<Piece, SortedMap<Long, OffsetRecord>> receiver) {
+        entry.header.sendTo((header, position, control) -> {
+            receiver.accept(
+                    PieceScan.pieceOf(header, position, control).orElseThrow(),
+                    new TreeMap<>(entry.commit == null ? Map.of() : Map.of(entry.header.offset(), entry.commit)));
+            return true;
+        });
     }
 
     private void scan(PartitionName at, int toOffset) {

@@ -66,6 +66,7 @@ final class Source {
 
     private long nextId;
     private boolean feeding = true;
+    private Producer suspended;
 
     /** @param version2Percent the share of producers that use transaction version 2 */
     Source(Random random, int version2Percent) {
@@ -115,9 +116,19 @@ final class Source {
         }
     }
 
+    /** One producer and its coordinator stop wherever they are, until the next call. Those with a pending offset are preferred. */
+    void suspendAProducer() {
+        List<Producer> committing = producers.stream()
+                .filter(each -> open.get(offsetsLog(each.stage)).containsKey(each.id))
+                .toList();
+        List<Producer> choice = committing.isEmpty() || random.nextInt(3) == 0 ? producers : committing;
+        suspended = choice.get(random.nextInt(choice.size()));
+    }
+
     /** Stops the input, and lets the applications finish. */
     void drain() {
         feeding = false;
+        suspended = null;
         do {
             run(100);
         } while (producers.stream().anyMatch(Producer::hasWork));
@@ -169,6 +180,9 @@ final class Source {
         }
 
         void step() {
+            if (this == suspended) {
+                return;
+            }
             PartitionName input = data(stage, random.nextInt(PARTITIONS));
             if (!steps.isEmpty()) {
                 steps.remove().run();
