@@ -291,6 +291,8 @@ final class CutKeeper {
             return CompletableFuture.completedFuture(null);
         }
         continued = false;
+        Set<String> topicsBefore = stored.topics().keySet();
+        long inputsBefore = stored.inputAdditions();
         return stored.replace(
                         cut.get(), current.members().scope(), current.groupFilter(), whole, () -> !inUse.getAsBoolean())
                 .thenAccept(written -> {
@@ -302,6 +304,11 @@ final class CutKeeper {
                         distrusted = false;
                         stalledMs = cut.get().atMs() > provenAtMs ? 0 : stalledMs;
                         provenAtMs = cut.get().atMs();
+                        // Nothing holds retention for these yet, and the source may end before the next periodic holds.
+                        if (stored.inputAdditions() > inputsBefore
+                                || !topicsBefore.containsAll(stored.topics().keySet())) {
+                            updateHolds(false);
+                        }
                     }
                 });
     }
@@ -381,12 +388,16 @@ final class CutKeeper {
         if (stored.isLoaded()) {
             boolean releases = expired && stored.isEmpty();
             stalledMs = releases ? 0 : stalledMs;
-            mirror.onLoop(sendHolds(releases), done -> {}, failure -> LOG.atDebug()
-                    .addKeyValue("mirror", mirror.name())
-                    .addKeyValue("reason", Texts.reason(failure))
-                    .log("A broker keeps its earlier holds until the next call"));
+            updateHolds(releases);
         }
         mirror.executor().after(ROUNDS_PER_HOLD * roundMs(), () -> hold(nowMs));
+    }
+
+    private void updateHolds(boolean releasesStarts) {
+        mirror.onLoop(sendHolds(releasesStarts), done -> {}, failure -> LOG.atDebug()
+                .addKeyValue("mirror", mirror.name())
+                .addKeyValue("reason", Texts.reason(failure))
+                .log("A broker keeps its earlier holds until the next call"));
     }
 
     private CompletableFuture<Void> sendHolds(boolean releasesStarts) {

@@ -220,6 +220,11 @@ final class StoredCut {
         return input.lowest(atMs - Math.min(withinMs, Long.MAX_VALUE / 2));
     }
 
+    /** See {@link NeededInput#additions}. */
+    long inputAdditions() {
+        return input.additions();
+    }
+
     /** Requires a cut. */
     long ageMs() {
         return mirror.executor().elapsedMs() - atMs;

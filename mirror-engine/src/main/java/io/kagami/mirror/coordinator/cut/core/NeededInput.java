@@ -17,6 +17,7 @@ public final class NeededInput {
     private record Row(String group, String topic) {}
 
     private final Map<Row, Map<Integer, Position>> rows = new HashMap<>();
+    private long additions;
 
     /** @param whole whether these are all rows of the cut, rather than those that have changed */
     public void onStored(List<GroupOffsets> groups, boolean whole, long atMs) {
@@ -34,10 +35,13 @@ public final class NeededInput {
         }
     }
 
-    private static Map<Integer, Position> moved(Map<Integer, Position> before, GroupOffsets group, long atMs) {
+    private Map<Integer, Position> moved(Map<Integer, Position> before, GroupOffsets group, long atMs) {
         Map<Integer, Position> positions = new HashMap<>();
         group.offsets().forEach((partition, value) -> {
             Position known = before.get(partition);
+            if (known == null || value.offset() < known.offset()) {
+                additions++;
+            }
             positions.put(
                     partition,
                     known != null && known.offset() == value.offset() ? known : new Position(value.offset(), atMs));
@@ -54,5 +58,10 @@ public final class NeededInput {
             }
         }));
         return lowest;
+    }
+
+    /** Counts the offsets that were new or have moved back, for which earlier holds do not suffice. */
+    public long additions() {
+        return additions;
     }
 }

@@ -205,6 +205,9 @@ class CutRulesTest extends Script {
         assertThat(input.lowest(10)).isEqualTo(Map.of(A, 5L));
         input.onStored(List.of(other), true, 30);
         assertThat(input.lowest(0)).isEqualTo(Map.of(A, 8L));
+        assertThat(input.additions()).isEqualTo(3);
+        input.onStored(List.of(new GroupOffsets("other", "a", true, Map.of(0, position(7)))), false, 40);
+        assertThat(input.additions()).isEqualTo(4);
     }
 
     @Test
