@@ -33,7 +33,6 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -276,12 +275,12 @@ public final class Assessor {
         if (topics.isEmpty() || mirror.config().syncs().groups().isEmpty()) {
             return null;
         }
-        Map<Boolean, LongSummaryStatistics> ages = topics.stream()
-                .collect(Collectors.partitioningBy(this::isUnread, Collectors.summarizingLong(topic -> coveredAgeMs
-                        .apply(topic)
-                        .orElseGet(() -> syncAgeMs(topic.name())))));
-        LongSummaryStatistics read = ages.get(false);
-        LongSummaryStatistics unread = ages.get(true);
+        LongSummaryStatistics read = new LongSummaryStatistics();
+        LongSummaryStatistics unread = new LongSummaryStatistics();
+        for (LocalTopic topic : topics) {
+            long ageMs = coveredAgeMs.apply(topic).orElseGet(() -> syncAgeMs(topic.name()));
+            (isUnread(topic) ? unread : read).accept(ageMs);
+        }
         return read.getMin() < 0 || unread.getMin() < 0 ? -1 : (read.getCount() > 0 ? read : unread).getMax();
     }
 
