@@ -88,7 +88,7 @@ public enum Remedy {
     UNBLOCK_GROUPS(
             "Add --force to fail over without their offsets",
             new Destructive(
-                    "To keep the guarantee, delete the groups that take their IDs or their room on this cluster",
+                    "To keep the guarantee, delete the local groups that have the same IDs or fill the offset limit",
                     "loses the offsets of those")),
     INCLUDE_CUT_TOPICS("Fail over all topics together, or give up the cut with --covered-offsets --force"),
     SPEND_CUT("Fail over all topics together, or add --force to give up the cut"),

@@ -284,9 +284,9 @@ public enum StatusCode {
             "this cluster may have the only copy of records that the source has {removed}, so it suspends compaction and retention,"
                     + " and refuses DeleteRecords and configs that remove more;"
                     + " see docs/mirror/undo.md, or end that protection with the topic config {config}")),
-    ACCEPT_REMOVES("accepting the held changes removes {records} of the present records, and may not salvage them"),
+    ACCEPT_REMOVES("accepting the held changes removes {records} of the present records, possibly without a salvage file"),
     ACCEPT_REMOVES_AT_MOST(
-            "accepting the held changes removes up to {records} of the present records, and may not salvage them"),
+            "accepting the held changes removes up to {records} of the present records, possibly without a salvage file"),
     ACCEPT_NOT_COUNTED("accepting the held changes removes records that could not be counted: {reason}"),
     CONFIGS_DENIED(
             config("the source's topic configs cannot be read (TOPIC_AUTHORIZATION_FAILED)"),

@@ -127,7 +127,7 @@ public final class RecoverAction extends TopicsAction {
                 .sum();
         boolean bound = causes.stream().anyMatch(cause -> cause.is(StatusCode.ACCEPT_REMOVES_AT_MOST));
         return " It removes " + (bound ? "up to " : "") + Numbers.count(records)
-                + " of the present records, and may not salvage them.";
+                + " of the present records, possibly without a salvage file.";
     }
 
     /** Shows the failures and the held configs that the options apply to. */
