@@ -18,7 +18,7 @@ final class ConfigReference {
             # Configuration reference
 
             Kagami has [broker](#broker-configs), [topic](#topic-configs) and [mirror](#mirror-configs) configs. Keys have Kafka's names wherever Kafka has an equivalent.
-            [Configuration files](configuration-files.md) covers file syntax, config providers and reusing a Kafka `server.properties`.
+            [Configuration files](../operate/server.md#configuration-files) covers file syntax, config providers and reusing a Kafka `server.properties`.
 
             ## Broker configs
 
