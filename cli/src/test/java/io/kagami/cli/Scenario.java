@@ -375,7 +375,7 @@ final class Scenario {
                     Stream.concat(Stream.of(timeout), forwardNotes().stream()).toList());
         }
         FailoverLoss loss = FailoverLoss.ofReceipt(
-                STOPPED_AT_MS, drain, recordsBehind() * partitions.get(topic), dead, behindMs(), behindMs(), 0);
+                STOPPED_AT_MS, drain, recordsBehind() * partitions.get(topic), 0, dead, behindMs(), behindMs(), 0);
         return new TopicResult(topic, OK, dead ? "lag at failover unknown" : "lag 0", List.of(), loss);
     }
 

@@ -415,9 +415,9 @@ class ScreensTest {
         assertFits(visible(shell));
         assertThat(shell.out())
                 .contains(
-                        "unknown, but at least 3,899",
+                        "unknown; 3,899+ missing offsets",
                         "t7 (900+)",
-                        "t7; in the other topics: 2,999",
+                        "t7; in the other topics: those in 2,999 missing offsets",
                         "of unknown age",
                         "t2999: would be aborted",
                         "Next: kagami mirrors failover prod --topics 't.*' --force --bootstrap-server d:1\n");
@@ -613,7 +613,7 @@ class ScreensTest {
                 .containsExactly("- gone", "- again", "- h1, h2, h3, h4");
         assertThat(shell.out())
                 .contains("`kagami mirrors salvage prod --topics all`")
-                .containsPattern("Records at risk +300,546")
+                .containsPattern("Records at risk +those in 300,546 offsets")
                 .doesNotContain("min.insync.replicas");
     }
 
@@ -668,6 +668,8 @@ class ScreensTest {
     private static final List<Notice> SEVERE = List.of(
             StatusCode.CUT_OMITS_TOPICS.of("out"),
             StatusCode.CUT_TOPICS_TORN.of("out"),
+            StatusCode.SOURCE_TOPIC_NOT_MIRRORED.of("new", "it was not started"),
+            StatusCode.CUT_ABSENT.of(),
             StatusCode.CUT_TOPICS_BEHIND.of("out"));
 
     private static MirrorResponse withSevereWarnings(MirrorResponse response, List<TopicResult> topics) {
@@ -761,12 +763,46 @@ class ScreensTest {
         assertFits(shell.out());
         assertThat(shell.out())
                 .startsWith("3 topics failed over at")
-                .containsPattern("Records lost +256")
+                .containsPattern("Records lost +those in 256 missing offsets")
                 .containsPattern("Stopped before +old")
                 .contains("12 s old", "7 s old", "SKIP")
-                .containsIgnoringWhitespaces("lost then: 50");
+                .containsIgnoringWhitespaces("lost then: those in 50 missing offsets");
         assertThat(run(shell, "receipt prod --topics old")).isZero();
         assertThat(shell.out()).contains("51 s old").doesNotContain("SKIP");
+    }
+
+    @Test
+    void aReceiptCountsTruncatedOffsetsWithoutASourceEndAndNotAsRecords() {
+        new Scenario(Kind.DEAD_SOURCE, 3).respond(shell.cluster, false);
+        String receipt =
+                """
+        {"mirror":"prod","topic":"out","stopId":1,"stoppedAtMs":9000,"cut":{"ageMs":500},
+         "partitions":[{"partition":0,"msBehind":500,"truncated":{"offsets":551,"salvaged":true}}]}""";
+        shell.cluster.answers.put(
+                PrivateApi.READ_MIRROR_LEDGER,
+                new ReadMirrorLedgerResponse((short) 0, null, List.of(receipt), -1, List.of()));
+        assertThat(run(shell, "receipt prod")).isZero();
+        assertThat(shell.out()).contains("551+ missing offsets").doesNotContain("at least");
+    }
+
+    @Test
+    void theListOfFailuresDoesNotSuggestItself() {
+        Notice stall = StatusCode.STALL_FAILED.of();
+        MirrorHealth health = new MirrorHealth(StatusCode.CONNECTED.of(), List.of(stall), List.of());
+        List<MirrorTopicDescription> topics = List.of(described("gone", StatusCode.TOPIC_DELETED.of()));
+        shell.cluster.answers.put(
+                PrivateApi.DESCRIBE_CLUSTER_MIRRORS,
+                new DescribeClusterMirrorsResponse(
+                        Errors.NONE.code(),
+                        null,
+                        null,
+                        List.of(Described.mirror("prod", health, topics, List.of())),
+                        List.of(),
+                        List.of()));
+        assertThat(run(shell, "describe prod --failed")).isZero();
+        assertThat(shell.out() + shell.err())
+                .containsIgnoringWhitespaces(stall.cause())
+                .doesNotContain("--failed");
     }
 
     @Test

@@ -8,7 +8,7 @@ import java.util.function.Function;
 /** Fragments that the messages of several packages share. */
 public final class Texts {
     private static final int ITEMS_MAX = 5;
-    private static final int NAMES_MAX = 20;
+    public static final int NAMES_MAX = 20;
 
     private Texts() {}
 

@@ -136,6 +136,6 @@ record LossSummary(String headline, String detail, Severity severity, String com
                         + relativeTo + ".";
         return loss.exact() || loss.records() == 0
                 ? caughtUp
-                : caughtUp + " It lacks at least " + Figures.counted(loss.records(), "record") + ".";
+                : caughtUp + " It lacks at least " + Figures.counted(loss.records(), "offset") + ".";
     }
 }

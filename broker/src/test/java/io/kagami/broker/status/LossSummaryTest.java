@@ -43,10 +43,10 @@ class LossSummaryTest {
     @ParameterizedTest
     @CsvSource({
         "MIRRORING, -1, 0, true, 300, A failover now would lose no records",
-        "MIRRORING, -1, 6, true, 300, A failover now would lose 12 records",
+        "MIRRORING, -1, 6, true, 300, A failover now would lose the records in 12 missing offsets",
         "MIRRORING, -1, 0, false, 121000, A failover now would lose at most the last 3 min of writes",
         "MIRRORING, -1, 0, false, -1, A failover now would lose an unknown number of records",
-        "STOPPED, 1, 6, true, 300, The failover lost 12 records",
+        "STOPPED, 1, 6, true, 300, The failover lost the records in 12 missing offsets",
         "STOPPED, 1, 0, false, 4001, The failover lost at most the last 5 s of writes",
         "STOPPED, -1, 0, true, 0, The loss of the failover is not known yet"
     })
@@ -93,7 +93,7 @@ class LossSummaryTest {
 
         assertThat(status.contactAgoMs()).isZero();
         assertThat(Figures.timeBehind(status.millis(), status.loss())).isEqualTo("≤ 40 s");
-        assertThat(status.losses().get(0).detail()).contains("at least 3 records", "70 s old");
+        assertThat(status.losses().get(0).detail()).contains("at least 3 offsets", "70 s old");
         assertThat(status.syncs()).extracting(MirrorSync::state).containsExactly("OUTDATED");
         assertThat(status.notes()).containsExactly(DEAD.source().text());
     }

@@ -30,6 +30,9 @@ public final class ReceiptSummary {
     /** A failover of very many topics has several stop IDs, whose topics become writable together. */
     private static final long SAME_FAILOVER_MS = 1_000;
 
+    /** Stands for the stop ID of every drain. */
+    private static final long DRAINS = Long.MIN_VALUE;
+
     private record Note(String kind, String topic, String text, Consequence consequence) {
         String sentence() {
             return kind.equals(REMARK) ? text : "differs from the source: " + text;
@@ -111,18 +114,20 @@ public final class ReceiptSummary {
     static List<ReceiptSummary> byFailover(Map<String, Map<String, Object>> receipts) {
         Map<Long, Map<String, Map<String, Object>>> byStop = new TreeMap<>();
         receipts.forEach((topic, receipt) -> byStop.computeIfAbsent(
-                        Boolean.TRUE.equals(receipt.get("drained")) ? Long.MIN_VALUE : number(receipt, "stopId"),
+                        Boolean.TRUE.equals(receipt.get("drained")) ? DRAINS : number(receipt, "stopId"),
                         id -> new TreeMap<>())
                 .put(topic, receipt));
         List<Map<String, Map<String, Object>>> failovers = new ArrayList<>();
         long endMs = Long.MIN_VALUE;
-        for (Map<String, Map<String, Object>> stop : byStop.values()) {
-            ReceiptSummary part = new ReceiptSummary(stop);
-            if (part.times.getMin() > endMs) {
+        for (var stop : byStop.entrySet()) {
+            LongSummaryStatistics stopped = stop.getValue().values().stream()
+                    .mapToLong(receipt -> number(receipt, "stoppedAtMs"))
+                    .summaryStatistics();
+            if (stopped.getMin() > endMs) {
                 failovers.add(new TreeMap<>());
             }
-            failovers.get(failovers.size() - 1).putAll(stop);
-            endMs = part.isDrained() ? Long.MIN_VALUE : part.times.getMax() + SAME_FAILOVER_MS;
+            failovers.get(failovers.size() - 1).putAll(stop.getValue());
+            endMs = stop.getKey() == DRAINS ? Long.MIN_VALUE : stopped.getMax() + SAME_FAILOVER_MS;
         }
         return failovers.stream()
                 .map(ReceiptSummary::new)
@@ -218,6 +223,7 @@ public final class ReceiptSummary {
                 number(receipt, "stoppedAtMs"),
                 Boolean.TRUE.equals(receipt.get("drained")),
                 number(partition, "recordsBehind"),
+                partition.get("truncated") instanceof Map<?, ?> truncated ? number(truncated, "offsets") : 0,
                 Boolean.TRUE.equals(partition.get("sourceSilent")),
                 number(partition, "sourceEndAgeMs"),
                 number(partition, "msBehind"),

@@ -46,7 +46,8 @@ public final class CutFacts {
         if (offsets > 0) {
             answer.fact(
                     "Truncation",
-                    Numbers.count(offsets) + " of the lost offsets (" + Numbers.bytes(sum(forecasts, "bytes")) + "), "
+                    Numbers.count(offsets) + " of the missing offsets (" + Numbers.bytes(sum(forecasts, "bytes"))
+                            + "), "
                             + (plain == 0
                                     ? "all transactional records or markers"
                                     : "including " + counted(plain, "plain record"))
@@ -67,13 +68,9 @@ public final class CutFacts {
 
     /** An earlier release does not tell the transactions without input from the others. */
     private static String fate(List<Notice> forecasts) {
-        if (!forecasts.get(0).values().containsKey("lostCommits")) {
-            return "; applications compute again only those whose input was copied";
-        }
-        long lost = sum(forecasts, "lostCommits");
-        return lost == 0
-                ? "; they are computed again only if their input was copied"
-                : "; up to " + Numbers.count(lost) + " without input stay lost, as do those whose input is missing";
+        long lost = forecasts.get(0).values().containsKey("lostCommits") ? sum(forecasts, "lostCommits") : 0;
+        return "; each is lost unless its input was copied"
+                + (lost == 0 ? "" : " (no input is known for " + Numbers.count(lost) + ")");
     }
 
     /** @param truncations the {@code truncated} objects of receipts */
@@ -85,7 +82,8 @@ public final class CutFacts {
         if (offsets > 0) {
             answer.fact(
                     "Truncation",
-                    Numbers.count(offsets) + " of the lost offsets had been copied; "
+                    Numbers.count(offsets)
+                            + " of the missing offsets, which include markers and any work that jobs compute again, had been copied; "
                             + (saved ? "salvaged" : "NOT all salvaged"));
         }
     }

@@ -5,7 +5,6 @@ import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandContext;
 import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
-import io.kagami.protocol.status.StatusCode;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -25,10 +24,6 @@ import java.util.stream.Stream;
 public final class Findings {
     private static final int SHOWN_PER_KIND = 10;
 
-    /** Severe, although they are no differences from the source, and so have no {@link Consequence}. */
-    private static final List<StatusCode> SEVERE_CODES = List.of(
-            StatusCode.CUT_AVAILABLE, StatusCode.CUT_ABSENT, StatusCode.CUT_DISCARDS_MUCH, StatusCode.PUSH_RECREATES);
-
     /** @param notice null unless the text suggests a command, which is completed once all topics are known */
     private record Finding(String label, String text, Notice notice) {
         static Finding of(String label, String text, Notice notice) {
@@ -46,7 +41,6 @@ public final class Findings {
     private final Set<String> minor = new LinkedHashSet<>();
     private final Set<String> severe = new HashSet<>();
     private final Set<String> reasons = new HashSet<>();
-    private final Set<String> kept = new HashSet<>();
 
     private Set<String> all = Set.of();
     private String mirror;
@@ -77,7 +71,7 @@ public final class Findings {
     public void add(String kind, String label, MirrorFinding found) {
         put(kind, Finding.of(label, found.text(), found.notice()), found.topic(), found.topic());
         if (found.notice() != null) {
-            classify(kind, found.notice());
+            setConsequence(kind, Consequence.of(found.notice()));
         }
     }
 
@@ -87,29 +81,22 @@ public final class Findings {
      */
     public void addAbout(String subject, String topic, Notice notice) {
         put(notice.code(), Finding.of("", notice.text(), notice), subject, topic);
-        classify(notice.code(), notice);
+        setConsequence(notice.code(), Consequence.of(notice));
     }
 
     public void addWarning(Notice notice) {
         put(notice.code(), Finding.of("Warning: ", notice.text(), notice), null, null);
-        classify(notice.code(), notice);
+        setConsequence(notice.code(), Consequence.of(notice));
     }
 
     public boolean hasWarning(String kind, String text) {
         return kinds.getOrDefault(kind, Map.of()).containsKey(Finding.of("Warning: ", text, null));
     }
 
-    private void classify(String kind, Notice notice) {
-        setConsequence(kind, Consequence.of(notice));
-        if (SEVERE_CODES.stream().anyMatch(notice::is)) {
-            severe.add(kind);
-        }
-    }
-
-    /** For findings that were added without a notice. A kind can have several consequences. */
+    /** A kind can have several consequences. */
     public void setConsequence(String kind, Consequence consequence) {
         maySkip |= consequence == Consequence.SKIPS;
-        if (consequence == Consequence.LOSES || consequence == Consequence.SKIPS) {
+        if (consequence.isSevere()) {
             severe.add(kind);
         }
     }
@@ -126,11 +113,6 @@ public final class Findings {
     /** The findings so far explain the verdict, so the first of them stays beside the severe ones. */
     public void markAsReasons() {
         reasons.addAll(kinds.keySet());
-    }
-
-    /** Shows at least one finding of a kind that may be severe. */
-    public void keep(String kind) {
-        kept.add(kind);
     }
 
     /** For a preview, which omits no severe finding. */
@@ -164,7 +146,7 @@ public final class Findings {
         }));
     }
 
-    /** Exceeds the rows only for the summaries, the severe and kept kinds, and the first finding. */
+    /** Exceeds the rows only for the summaries, the severe kinds, and the first finding. */
     List<String> lines(Screen screen, int rows) {
         List<String> others = kinds.keySet().stream()
                 .filter(kind -> !summaries.containsKey(kind))
@@ -210,7 +192,6 @@ public final class Findings {
         if (!optional.isEmpty() && summaries.isEmpty() && (!hasSevere || reasons.contains(optional.get(0)))) {
             optional.remove(0);
         }
-        optional.removeAll(kept);
         int perKind = SHOWN_PER_KIND;
         int perSevereKind = severeLimit(rows);
         // Each kind needs a row, so more than these cannot fit.

@@ -20,16 +20,16 @@ public final class LossFacts {
         return losses.stream().reduce(FailoverLoss::plus).orElse(FailoverLoss.UNKNOWN);
     }
 
-    /** The records that are known to be missing, and the upper bound if there may be more. */
+    /** The missing offsets, and the upper bound in time if there may be more. */
     public static String records(FailoverLoss loss) {
         if (loss.exact()) {
-            return loss.records() == 0 ? "none" : Numbers.count(loss.records());
+            return loss.records() == 0 ? "none" : "those in " + LossText.offsets(loss);
         }
-        if (loss.windowMs() < 0) {
-            return "unknown" + (loss.records() == 0 ? "" : ", but at least " + Numbers.count(loss.records()));
+        String bound = loss.windowMs() < 0 ? "unknown" : LossText.amount(loss);
+        if (loss.records() > 0) {
+            return bound + "; " + LossText.offsets(loss);
         }
-        return (loss.records() == 0 ? "none known" : "at least " + Numbers.count(loss.records())) + "; "
-                + LossText.amount(loss);
+        return loss.windowMs() < 0 ? bound : "none known; " + bound;
     }
 
     /** Adds the total loss, and the topics that have lost most. */

@@ -39,6 +39,9 @@ public final class LossTable {
         }
         FailoverLoss.missingSince(byTopic.values())
                 .ifPresent(time -> lines.add("The failover can have lost only records written since " + time + "."));
+        if (total.records() > 0) {
+            lines.add("RECORDS-BEHIND counts offsets, including transaction markers.");
+        }
         if (!total.exact()) {
             lines.add("A + or ? means that the source may have had more records.");
         }

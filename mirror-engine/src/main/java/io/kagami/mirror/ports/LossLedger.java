@@ -51,8 +51,8 @@ public interface LossLedger {
     /** The stored entries that have the identity of one of these, acknowledged or not. */
     CompletionStage<List<LedgerEntry>> entries(List<LedgerEntry> keys);
 
-    /** Counts the unacknowledged entries that match. It reads the whole ledger. */
-    CompletionStage<Long> countUnacknowledged(Predicate<LedgerEntry> which);
+    /** Counts the unacknowledged entries that match, by kind. It reads the whole ledger. */
+    CompletionStage<Map<LedgerEntry.Kind, Long>> countUnacknowledged(Predicate<LedgerEntry> which);
 
     /** Damage that a replica has not repaired, and unacknowledged losses by damage, by topic. The internal topics share the empty name. */
     CompletionStage<Map<String, List<Notice>>> damage(Wait wait);

@@ -16,8 +16,9 @@ public final class FailoverLosses {
                 .map(part -> FailoverLoss.ofReceipt(
                         receipt.stoppedAtMs(),
                         receipt.drained(),
-                        Math.max(part.recordsBehind(), part.truncatedOffsets()),
-                        part.sourceSilent() || part.recordsBehind() < 0,
+                        part.recordsBehind(),
+                        part.truncatedOffsets(),
+                        part.sourceSilent(),
                         part.sourceEndAgeMs(),
                         part.msBehind(),
                         part.aborted().size()))

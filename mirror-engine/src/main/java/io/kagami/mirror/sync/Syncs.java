@@ -50,6 +50,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -394,14 +395,17 @@ public final class Syncs {
                 .forEach(problem -> problems.add((problem.absent() ? StatusCode.SYNC_POSTPONED : StatusCode.SYNC_FAILED)
                         .of("configs: " + problem)));
         GroupProblems ofGroups = groupSync.problems();
-        ofGroups.failures(topics).forEach(cause -> problems.add(ofGroups(StatusCode.SYNC_FAILED, cause)));
-        ofGroups.postponed(topics).forEach(cause -> problems.add(ofGroups(StatusCode.SYNC_POSTPONED, cause)));
+        ofGroups.failures(topics).forEach(cause -> problems.add(ofGroups(StatusCode.SYNC_FAILED, List.of(cause))));
+        ofGroups.postponed(topics).stream()
+                .collect(Collectors.groupingBy(Notice::code, LinkedHashMap::new, Collectors.toList()))
+                .values()
+                .forEach(causes -> problems.add(ofGroups(StatusCode.SYNC_POSTPONED, causes)));
         acls.problem().ifPresent(text -> problems.add(StatusCode.SYNC_FAILED.of("acls: " + text)));
         return problems;
     }
 
-    private static Notice ofGroups(StatusCode code, Notice cause) {
-        return code.of("groups: " + cause.text()).causedBy(List.of(cause));
+    private static Notice ofGroups(StatusCode code, List<Notice> causes) {
+        return code.of("groups: " + Notice.join(causes)).causedBy(causes);
     }
 
     /** What applications would find different on the destination for this topic. It stays valid after the topic has stopped, for the receipt. */

@@ -2,18 +2,25 @@ package io.kagami.protocol.status;
 
 import java.util.stream.Stream;
 
-/** What a difference from the source can mean for applications after a failover. Receipts store the names. */
+/** What a finding, such as a difference from the source, can mean for applications after a failover. Receipts store the names. */
 public enum Consequence {
     /** Records are missing. */
     LOSES,
     /** A consumer can pass over records, or over work whose output is missing. */
     SKIPS,
+    /** Transactions can be torn or repeated, although no consumer skips work. */
+    TEARS,
     /** A consumer gets records again. */
     REPEATS,
     /** Something else is not as on the source, such as a config. */
     DIFFERS;
 
     private static final String VALUE = "consequence";
+
+    /** Whether the operator must see it before a failover. */
+    public boolean isSevere() {
+        return this == LOSES || this == SKIPS || this == TEARS;
+    }
 
     /** Overrides the consequence of the notice's code. */
     public Notice mark(Notice notice) {
@@ -41,6 +48,9 @@ public enum Consequence {
                     DAMAGE_PENDING,
                     DAMAGE_LOST,
                     CUT_LOSES,
+                    CUT_DISCARDS_MUCH,
+                    PUSH_RECREATES,
+                    SOURCE_TOPIC_NOT_MIRRORED,
                     RECORDS_LEFT_OUT,
                     PARTITIONS_LEFT_OUT,
                     HANDOVER_NOT_RESTORED,
@@ -70,6 +80,7 @@ public enum Consequence {
                     HANDOVER_OFFSETS_CHANGED,
                     HANDOVER_TARGET_GROUPS,
                     HANDOVER_SKIPS_GROUPS -> SKIPS;
+            case CUT_AVAILABLE, CUT_ABSENT -> TEARS;
             case GROUPS_BEHIND,
                     OFFSETS_OUTDATED,
                     OFFSETS_NOT_SYNCED,

@@ -10,9 +10,10 @@ import java.util.Optional;
  * What a failover has left on the source, or would leave now.
  *
  * @param stoppedAtMs -1 before the failover
- * @param records the offsets that are known to be missing on the destination
+ * @param records the offsets that are known to be missing on the destination. They are no bound on the lost records: an offset can hold a
+ *     marker or work that a job computes again, and one missing marker loses a whole transaction.
  * @param exact false if the source may have had more
- * @param windowMs every missing record was written within this time before the failover, or before now; -1 if unknown
+ * @param windowMs every missing record was committed within this time before the failover, or before now; -1 if unknown
  * @param aborted the open transactions that the failover has aborted, counted in each partition
  */
 public record FailoverLoss(long stoppedAtMs, boolean drained, long records, boolean exact, long windowMs, int aborted) {
@@ -25,17 +26,35 @@ public record FailoverLoss(long stoppedAtMs, boolean drained, long records, bool
      * The loss of one partition, from the fields of its receipt.
      *
      * @param recordsBehind -1 if unknown
+     * @param truncatedOffsets these are missing even if the source's end offset is unknown
      */
     public static FailoverLoss ofReceipt(
             long stoppedAtMs,
             boolean drained,
             long recordsBehind,
+            long truncatedOffsets,
             boolean sourceSilent,
             long sourceEndAgeMs,
             long msBehind,
             int aborted) {
         boolean exact = recordsBehind >= 0 && !sourceSilent && (drained || sourceEndAgeMs <= CURRENT_MS);
-        return new FailoverLoss(stoppedAtMs, drained, Math.max(0, recordsBehind), exact, msBehind, aborted);
+        return new FailoverLoss(
+                stoppedAtMs, drained, Math.max(truncatedOffsets, recordsBehind), exact, msBehind, aborted);
+    }
+
+    /**
+     * Widens the forecast of an ordinary failover to that of one that goes back to a cut.
+     *
+     * @param truncatedOffsets -1 if unknown
+     */
+    public FailoverLoss atCut(long cutAgeMs, long truncatedOffsets) {
+        return new FailoverLoss(
+                -1,
+                false,
+                records + Math.max(0, truncatedOffsets),
+                exact && truncatedOffsets >= 0,
+                windowMs < 0 ? -1 : Math.max(windowMs, cutAgeMs),
+                0);
     }
 
     /** The loss of both partitions or topics together. It has the later time and the longer window; each window ends at its own failover. */

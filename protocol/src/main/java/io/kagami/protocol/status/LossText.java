@@ -9,13 +9,21 @@ public final class LossText {
     /** The loss if it is exact, and otherwise its upper bound. */
     public static String amount(FailoverLoss loss) {
         if (loss.exact()) {
-            return loss.records() == 0
-                    ? "no records"
-                    : String.format(Locale.ROOT, "%,d record%s", loss.records(), loss.records() == 1 ? "" : "s");
+            return loss.records() == 0 ? "no records" : "the records in " + offsets(loss);
         }
         return loss.windowMs() < 0
                 ? "an unknown number of records"
                 : "at most the last " + durationRoundedUp(loss.windowMs()) + " of writes";
+    }
+
+    /** The missing offsets, which must never be presented as a number of records. */
+    public static String offsets(FailoverLoss loss) {
+        return String.format(
+                Locale.ROOT,
+                "%,d%s missing offset%s",
+                loss.records(),
+                loss.exact() ? "" : "+",
+                loss.exact() && loss.records() == 1 ? "" : "s");
     }
 
     /** For an upper bound, which rounding must not lower. */

@@ -51,8 +51,7 @@ public record MirrorHealth(
         if (!StoredFailover.isConsistent(failover) || cut == null || !cut.isProven()) {
             return loss;
         }
-        return new FailoverLoss(
-                -1, false, loss.records(), false, loss.windowMs() < 0 ? -1 : Math.max(loss.windowMs(), cut.ageMs()), 0);
+        return loss.atCut(cut.ageMs(), -1);
     }
 
     public boolean isConnected() {

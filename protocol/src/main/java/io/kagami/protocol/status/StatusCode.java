@@ -82,10 +82,12 @@ public enum StatusCode {
     CUT_AVAILABLE(
             "the mirror has a consistent cut, which is {age} old; this failover can tear or repeat transactions, unlike one with --consistent"),
     CUT_FORECAST(
-            "the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped<, of which {lostCommits}, and any whose input is missing, would not be computed again>;"
+            "the cut is {age} old; {commits} committed transactions, counted per partition, would be dropped<, of which {lostCommits} have no known input>,"
+                    + " and only those whose input was copied are computed again;"
                     + " {offsets} offsets ({bytes} bytes) with {plainRecords} plain records would be truncated< (salvage={salvage})>"),
     CUT_LOSES(
-            "no application computes these again: {plainRecords} truncated plain records, and up to {lostCommits} dropped transactions without input offsets, counted per partition"),
+            "the cut loses {plainRecords} plain records and up to {commits} committed transactions, counted per partition;"
+                    + " applications compute again only those whose input was copied, and {lostCommits} have no known input"),
     CUT_COUNTED(
             "for transaction version 1, the cut assumes that the source wrote no late duplicate marker and had no stale leader"),
     CUT_REACHED("the failover has reached the consistent cut, which was {age} old"),
@@ -266,6 +268,7 @@ public enum StatusCode {
             "paused because topics.exclude matches: {topics}; these topics stay read-only until they are stopped"),
     VENDOR_TOPICS("named like a vendor's internal topic", Remedy.EXCLUDE_TOPICS),
     TOPIC_NAMES_TAKEN("not mirrored because destination topics outside this mirror have the same names: {topics}"),
+    SOURCE_TOPIC_NOT_MIRRORED("source topic {name} is not mirrored: {reason}<; the same applies to {others}>"),
     TOPICS_NOT_MIRRORED("not mirrored, or only partially: {topics}"),
     LISTING_FAILED("topics.include finds only exact names: {reason}"),
     NO_TOPIC_VISIBLE(
@@ -284,7 +287,8 @@ public enum StatusCode {
             "this cluster may have the only copy of records that the source has {removed}, so it suspends compaction and retention,"
                     + " and refuses DeleteRecords and configs that remove more;"
                     + " see docs/mirror/undo.md, or end that protection with the topic config {config}")),
-    ACCEPT_REMOVES("accepting the held changes removes {records} of the present records, possibly without a salvage file"),
+    ACCEPT_REMOVES(
+            "accepting the held changes removes {records} of the present records, possibly without a salvage file"),
     ACCEPT_REMOVES_AT_MOST(
             "accepting the held changes removes up to {records} of the present records, possibly without a salvage file"),
     ACCEPT_NOT_COUNTED("accepting the held changes removes records that could not be counted: {reason}"),

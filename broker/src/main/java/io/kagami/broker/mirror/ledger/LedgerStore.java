@@ -19,6 +19,8 @@ import io.kagami.protocol.platform.Tasks;
 import io.kagami.protocol.status.Notice;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -210,26 +212,35 @@ public final class LedgerStore implements LossLedger, AutoCloseable {
     }
 
     @Override
-    public CompletionStage<Long> countUnacknowledged(Predicate<LedgerEntry> which) {
-        return countUnacknowledged(which, 0, 0);
+    public CompletionStage<Map<LedgerEntry.Kind, Long>> countUnacknowledged(Predicate<LedgerEntry> which) {
+        return countUnacknowledged(which, 0, new EnumMap<>(LedgerEntry.Kind.class));
     }
 
-    private CompletionStage<Long> countUnacknowledged(Predicate<LedgerEntry> which, long fromOffset, long counted) {
+    private CompletionStage<Map<LedgerEntry.Kind, Long>> countUnacknowledged(
+            Predicate<LedgerEntry> which, long fromOffset, Map<LedgerEntry.Kind, Long> counted) {
         if (fromOffset < 0) {
             return CompletableFuture.completedFuture(counted);
         }
         return read(fromOffset, false)
                 .thenComposeAsync(
                         page -> {
-                            List<Uuid> ids = page.lines().stream()
-                                    .filter(line -> which.test(LedgerJson.readEntry(line.text())))
-                                    .map(line -> LedgerIds.hash(line.text()))
-                                    .toList();
-                            return states(ids)
-                                    .thenApply(states -> states.stream()
-                                            .filter(state -> state.acknowledgedAtMs() < 0)
-                                            .count())
-                                    .thenCompose(open -> countUnacknowledged(which, page.nextOffset(), counted + open));
+                            List<Uuid> ids = new ArrayList<>();
+                            List<LedgerEntry.Kind> kinds = new ArrayList<>();
+                            page.lines().forEach(line -> {
+                                LedgerEntry entry = LedgerJson.readEntry(line.text());
+                                if (which.test(entry)) {
+                                    ids.add(LedgerIds.hash(line.text()));
+                                    kinds.add(entry.kind());
+                                }
+                            });
+                            return states(ids).thenCompose(states -> {
+                                for (int i = 0; i < states.size(); i++) {
+                                    if (states.get(i).acknowledgedAtMs() < 0) {
+                                        counted.merge(kinds.get(i), 1L, Long::sum);
+                                    }
+                                }
+                                return countUnacknowledged(which, page.nextOffset(), counted);
+                            });
                         },
                         Tasks.blocking("ledger-read"));
     }

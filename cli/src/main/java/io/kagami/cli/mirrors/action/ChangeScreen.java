@@ -27,7 +27,7 @@ import java.util.stream.Stream;
 /** The screens for a command that changes topics, and for its dry run. */
 public record ChangeScreen(MirrorResponse response) {
     /** The kind of the warnings without a code. */
-    public static final String WARNING = "warning";
+    private static final String WARNING = "warning";
 
     public List<TopicResult> accepted() {
         return response.topics().stream()

@@ -21,6 +21,7 @@ import io.kagami.protocol.MirrorMessages.MirrorDescription;
 import io.kagami.protocol.Printable;
 import io.kagami.protocol.status.CommandText;
 import io.kagami.protocol.status.CopyState;
+import io.kagami.protocol.status.StatusCode;
 import io.kagami.protocol.status.TopicSummary;
 import java.util.ArrayList;
 import java.util.List;
@@ -175,6 +176,14 @@ public final class DescribeAction extends MirrorAction {
         List<String> remarks = new ArrayList<>(MirrorRows.remarks(described, context(), screen.live()));
         remarks.addAll(new ForwardRows(MirrorRows.only(List.of(described), shown, failed))
                 .remarks(context().withMirror(described.mirror())));
+        if (failed && described.health() != null) {
+            // The remedy of these notes is this command.
+            described.health().notes().stream()
+                    .filter(note -> note.is(StatusCode.STALL_FAILED))
+                    .forEach(note -> remarks.replaceAll(remark -> remark.replace(
+                            note.text(context().withMirror(described.mirror())),
+                            note.cause() + "; --json shows the retries")));
+        }
         if (failed && isConcise() && !remarks.isEmpty()) {
             Answer notes = new Answer(screen).verdict("Notes on mirror " + described.mirror() + ":");
             remarks.forEach(remark -> notes.findings().add(remark, null, remark));

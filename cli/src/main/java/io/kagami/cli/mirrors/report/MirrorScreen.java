@@ -110,7 +110,8 @@ public final class MirrorScreen {
     }
 
     private void addRisk(Answer answer, long tailRecords) {
-        String tail = Numbers.count(tailRecords) + " of stopped topics";
+        String tail = "those in " + Numbers.count(tailRecords) + (tailRecords == 1 ? " offset" : " offsets")
+                + " of stopped topics";
         if (isMirroring()) {
             String mirrored =
                     LossFacts.atRisk(Outage.loss(mirror, !health.isConnected()), health.cut(), health.failover());

@@ -85,8 +85,6 @@ final class StopPreview {
         blocked.forEach(topic -> addFindings(answer.findings(), topic));
         answer.findings().markAsReasons();
         answer.findings().showAllSevere();
-        // These name the source topics that are not mirrored, whether or not that is intended.
-        answer.findings().keep(ChangeScreen.WARNING);
         change.addWarnings(
                 answer.findings(),
                 notice -> !notice.is(StatusCode.STOP_WITHOUT_SOURCE) && !notice.is(StatusCode.CUT_COUNTED));

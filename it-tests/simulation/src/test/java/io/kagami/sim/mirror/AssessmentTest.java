@@ -12,8 +12,10 @@ import io.kagami.protocol.MirrorMessages.MirrorFinding;
 import io.kagami.protocol.MirrorMessages.MirrorResponse;
 import io.kagami.protocol.MirrorMessages.Severity;
 import io.kagami.protocol.MirrorMessages.TopicResult;
+import io.kagami.protocol.status.Consequence;
 import io.kagami.protocol.status.Notice;
 import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StopForecast;
 import io.kagami.sim.source.SourceLog;
 import io.kagami.sim.source.Target;
 import io.kagami.sim.source.TransactionalId;
@@ -22,6 +24,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Predicate;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.record.internal.SimpleRecord;
@@ -214,7 +217,7 @@ class AssessmentTest {
                 world.await("the receipt", () -> world.auditor.stores().hasReceipt(world.topic("t0")));
             } else {
                 assertThat(ok(world.operator.stop("all")).notices())
-                        .contains(StatusCode.CUT_LOSES.of(20, withOffsets ? 0 : 1));
+                        .contains(StatusCode.CUT_LOSES.of(20, 1, withOffsets ? 0 : 1));
             }
 
             Receipt.PartitionReceipt row =
@@ -242,6 +245,82 @@ class AssessmentTest {
                     .anyMatch(notice(StatusCode.CONFIG_REFUSED))
                     .hasSameElementsAs(checked(world, "all", Severity.WARNING));
             assertThat(checked(world, "t0", Severity.WARNING)).isEmpty();
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    void aPausedInputKeepsTheBoundOfThePreviewAndCanLoseItsTransactions(boolean pausesOutput, boolean restarts) {
+        simulate(1, 1, Map.of(), world -> {
+            TransactionalId producer = mirror(world, "consistent");
+            commit(world, producer, true);
+            ok(world.operator.pause("t1"));
+            world.awaitPhase("t1", Phase.PAUSED);
+            world.source.log("t1", 0).appendBatch(5, 8);
+            producer.begin();
+            producer.send(
+                    new TopicPartition("t0", 0),
+                    world.source.log("t0", 0),
+                    new SimpleRecord(world.nowMs(), new byte[8]));
+            producer.sendOffsets("job", Map.of(new TopicPartition("t1", 0), 7L));
+            producer.end(true);
+            producer.awaitCompletion();
+            long committedAtMs = world.nowMs();
+            world.run(20_000);
+            if (pausesOutput) {
+                ok(world.operator.pause("t0"));
+                world.awaitPhase("t0", Phase.PAUSED);
+            }
+            world.source.stopAll();
+            if (restarts) {
+                world.crash(false);
+            }
+            world.run(20_000);
+
+            assertThat(ok(world.operator.stop("all", Permit.DRY_RUN)).topics().stream()
+                            .flatMap(topic -> topic.causes().stream())
+                            .flatMap(cause -> StopForecast.of(cause).stream()))
+                    .hasSize(2)
+                    .allMatch(forecast -> forecast.loss().windowMs() > 0);
+            long ageMs = world.nowMs() - committedAtMs;
+            MirrorResponse result = ok(world.operator.stop("all"));
+            assertThat(result.topics())
+                    .hasSize(2)
+                    .allMatch(topic -> topic.loss().windowMs() >= ageMs);
+            assertThat(result.notices()).anyMatch(notice(StatusCode.CUT_LOSES, "commits", 1));
+        });
+    }
+
+    @Test
+    void unmirroredTopicsShareOneNoticeAndAreAllNamed() {
+        simulate(world -> {
+            mirror(world, "covered");
+            List<String> names =
+                    IntStream.range(10, 40).mapToObj(i -> "other" + i).toList();
+            names.forEach(name -> world.source.create(name, 1));
+            MirrorResponse preview = world.operator.stop("all", Permit.DRAIN, Permit.DRY_RUN);
+            assertThat(preview.notices())
+                    .filteredOn(notice(StatusCode.SOURCE_TOPIC_NOT_MIRRORED))
+                    .map(Consequence::of)
+                    .containsExactly(Consequence.LOSES);
+            assertThat(String.join(" ", preview.warnings())).contains(names);
+        });
+    }
+
+    @Test
+    void postponedPartitionsShareOneFinding() {
+        simulate(world -> {
+            mirror(world, "covered");
+            ok(world.operator.pause("t0"));
+            world.awaitPhase("t0", Phase.PAUSED);
+            world.source.groups.commit("g", "t0", 0, 0, -1);
+            world.source.groups.commit("g", "t0", 1, 0, -1);
+            world.run(20_000);
+            assertThat(checked(world, "all", Severity.ERROR))
+                    .filteredOn(notice(StatusCode.SYNC_POSTPONED))
+                    .singleElement()
+                    .asString()
+                    .contains("t0-0", "t0-1");
         });
     }
 }

@@ -33,10 +33,13 @@ public record CutReview(
         return plans.getOrDefault(topic, List.of()).stream().mapToLong(figure).sum();
     }
 
+    private long sum(Collection<String> topics, ToLongFunction<CutPlan> figure) {
+        return topics.stream().mapToLong(topic -> sum(topic, figure)).sum();
+    }
+
     /** Adds what lies beyond the cut to the loss of an ordinary failover. */
     public FailoverLoss addTo(FailoverLoss loss, String topic) {
-        long windowMs = loss.windowMs() < 0 ? -1 : Math.max(loss.windowMs(), ageMs);
-        return new FailoverLoss(-1, false, loss.records() + sum(topic, CutPlan::offsets), loss.exact(), windowMs, 0);
+        return loss.atCut(ageMs, sum(topic, CutPlan::offsets));
     }
 
     public Notice forecast(String topic) {
@@ -55,20 +58,16 @@ public record CutReview(
         return plan.lostCommits(producersWithOffsets);
     }
 
-    /** Present if the failover drops copied records that no application computes again. */
+    /** Present if the failover drops copied records. Any dropped transaction can stay lost, because its input may be missing. */
     public Optional<Notice> loss() {
         return loss(plans.keySet());
     }
 
     Optional<Notice> loss(Collection<String> topics) {
-        long commits = topics.stream()
-                .mapToLong(topic -> sum(topic, this::lostCommits))
-                .sum();
-        long plainRecords = topics.stream()
-                .mapToLong(topic -> sum(topic, CutPlan::plainRecords))
-                .sum();
+        long commits = sum(topics, CutPlan::commits);
+        long plainRecords = sum(topics, CutPlan::plainRecords);
         return commits + plainRecords == 0
                 ? Optional.empty()
-                : Optional.of(StatusCode.CUT_LOSES.of(plainRecords, commits));
+                : Optional.of(StatusCode.CUT_LOSES.of(plainRecords, commits, sum(topics, this::lostCommits)));
     }
 }

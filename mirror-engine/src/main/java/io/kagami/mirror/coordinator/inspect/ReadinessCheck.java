@@ -201,15 +201,14 @@ public final class ReadinessCheck {
 
     private CompletableFuture<?> countSelectedLosses(Flow flow) {
         Set<String> names = Set.copyOf(selection.names());
-        Set<String> open = isPartial() ? mirror.ledger().countAll(mirror.name()).keySet() : Set.of();
-        List<LedgerEntry.Kind> kinds = Stream.of(LedgerEntry.Kind.values())
-                .filter(kind -> open.contains(kind.name()))
-                .toList();
-        return flow.each(kinds, 1, kind -> flow.on(mirror.ledger()
-                        .countUnacknowledged(entry -> entry.kind() == kind
-                                && mirror.name().equals(entry.mirror())
-                                && names.contains(entry.topic())))
-                .thenAccept(count -> selectedLosses.put(kind.name(), count)));
+        if (!isPartial() || mirror.ledger().countAll(mirror.name()).isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return flow.on(mirror.ledger()
+                        .countUnacknowledged(
+                                entry -> mirror.name().equals(entry.mirror()) && names.contains(entry.topic())))
+                .thenAccept(counts -> Stream.of(LedgerEntry.Kind.values())
+                        .forEach(kind -> selectedLosses.put(kind.name(), counts.getOrDefault(kind, 0L))));
     }
 
     private void countLosses(Runnable then) {
@@ -266,8 +265,7 @@ public final class ReadinessCheck {
         // The first offset of a new group is covered only by the next round, which is ordinary lag.
         forecast.warnings().stream()
                 .filter(notice -> !notice.is(StatusCode.GROUPS_NOT_COVERED) && !reported.contains(notice.code()))
-                .filter(notice ->
-                        Consequence.of(notice) == Consequence.LOSES || Consequence.of(notice) == Consequence.SKIPS)
+                .filter(notice -> Consequence.of(notice).isSevere())
                 .forEach(notice -> add(Severity.WARNING, FindingKind.GROUP_OFFSETS, notice));
     }
 
@@ -347,7 +345,7 @@ public final class ReadinessCheck {
         }
         checkFailover(statuses, forecast);
         Map<String, Long> counts = new TreeMap<>(mirror.ledger().countAll(mirror.name()));
-        counts.putAll(selectedLosses);
+        counts.replaceAll(selectedLosses::getOrDefault);
         counts.values().removeIf(entries -> entries == 0);
         counts.forEach((kind, entries) -> {
             Notice losses = StatusCode.LEDGER_ENTRIES.of(entries, kind).with("mirror", mirror.name());

@@ -156,17 +156,21 @@ public final class LagMemory {
                 fetch.servedAtMs());
     }
 
-    /** The leader has dated the stop by its own clock, so the remembered figures get their present ages, which are the largest possible. */
-    public StopFigures recall(StopReport report, StopFigures figures) {
+    /**
+     * The leader has dated the stop by its own clock, so the remembered figures get their present ages, which are the largest possible.
+     *
+     * @param truncated null unless the failover has truncated the log, which the sample knows only as it was before
+     */
+    public StopFigures recall(StopReport report, StopFigures figures, Receipt.Truncated truncated) {
         LastPosition stop = report.position();
         if (stop == null) {
             return figures;
         }
         LagSample sample = sample(report.id());
         long toStopMs = stop.stoppedAtMs() - nowMs();
-        long hadAllAtMs = figures.hadAllAtMs() < 0
-                ? shift(sample.completeAtMs(stop.endOffset()), toStopMs)
-                : figures.hadAllAtMs();
+        long mirroredEnd = stop.endOffset() + (truncated == null ? 0 : truncated.offsets());
+        long hadAllAtMs =
+                figures.hadAllAtMs() < 0 ? shift(sample.completeAtMs(mirroredEnd), toStopMs) : figures.hadAllAtMs();
         boolean informative = sample.sourceEnd() > stop.endOffset()
                 || (sample.sourceEnd() == stop.endOffset() && report.before().failure() == null);
         return figures.measuredAtMs() < 0 && informative

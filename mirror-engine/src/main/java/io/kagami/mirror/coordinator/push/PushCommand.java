@@ -112,6 +112,7 @@ final class PushCommand implements Runnable {
                                         .countUnacknowledged(entry -> entry.kind() == kind
                                                 && entry.mirror().equals(mirror.name())
                                                 && topics.contains(entry.topic()))
+                                        .thenApply(counts -> counts.getOrDefault(kind, 0L))
                                 : completedFuture(0L));
     }
 

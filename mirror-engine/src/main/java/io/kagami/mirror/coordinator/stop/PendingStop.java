@@ -217,23 +217,43 @@ final class PendingStop {
         return Collections.unmodifiableSet(alreadyStopped);
     }
 
-    /** A warning for each source topic that the request covers and this mirror does not have. */
+    /** Warns of the source topics that the request covers and this mirror does not have, once for each reason. */
     void warnOfUnmirrored(Collection<String> sourceTopics) {
+        List<String> unstarted = new ArrayList<>();
+        List<String> occupied = new ArrayList<>();
+        List<String> excluded = new ArrayList<>();
         for (String name : request.covered(sourceTopics)) {
             Optional<LocalTopic> local = mirror.cluster().topic(name);
-            String rule = mirror.config().exclude().excludedBy(name);
             if (local.isEmpty()
                     || !(mirror.name().equals(local.get().mirror())
                             || isInAnotherMirror(local.get())
                             || source.mirrors().isOwnCopy(name))) {
-                operation.warn("source topic " + name + " is not mirrored: "
-                        + (rule != null
-                                ? "topics.exclude has " + rule
-                                : local.isPresent()
-                                        ? "it already exists on the destination and is not in this mirror"
-                                        : "it was not started"));
+                boolean isExcluded = mirror.config().exclude().excludedBy(name) != null;
+                (isExcluded ? excluded : local.isPresent() ? occupied : unstarted).add(name);
             }
         }
+        List<String> rules = excluded.stream()
+                .map(mirror.config().exclude()::excludedBy)
+                .distinct()
+                .toList();
+        warnOfUnmirrored(unstarted, "it was not started");
+        warnOfUnmirrored(occupied, "it already exists on the destination and is not in this mirror");
+        warnOfUnmirrored(excluded, "topics.exclude has " + Texts.some(rules));
+    }
+
+    /** A response has room for few notices, so the topics that the notice only counts are named in warnings without a code. */
+    private void warnOfUnmirrored(List<String> names, String reason) {
+        if (names.isEmpty()) {
+            return;
+        }
+        List<String> others = names.subList(1, names.size());
+        operation.warn(StatusCode.SOURCE_TOPIC_NOT_MIRRORED
+                .of(names.get(0), reason)
+                .with("others", others.isEmpty() ? null : Texts.named(others, name -> name)));
+        others.stream()
+                .skip(Texts.NAMES_MAX)
+                .forEach(name -> operation.warn(
+                        StatusCode.SOURCE_TOPIC_NOT_MIRRORED.of(name, reason).text()));
     }
 
     /** The topic ID shows that the other mirror has the same source. */

@@ -323,7 +323,12 @@ public final class Receipts {
         }
         ends.find(topics, unconfirmed, found -> {
             figures.putAll(found);
-            unconfirmed.forEach(report -> figures.put(report.id(), lags.recall(report, figures.get(report.id()))));
+            unconfirmed.forEach(report -> figures.put(
+                    report.id(),
+                    lags.recall(
+                            report,
+                            figures.get(report.id()),
+                            truncated.get(report.id().at()))));
             topics.forEach(topic -> syncs.groupOffsets(topic, offsets -> {
                 StartOffsets starts = LeftOutRanges.of(mirror, topic, statuses.of(topic.name()));
                 List<ReceiptDraft.Partition> partitions = new ArrayList<>();

@@ -68,7 +68,7 @@ public record ReceiptDraft(
             LocalTopic topic, long stoppedAtMs, List<Partition> partitions, Receipt.Cut cut, Long offsetsAgeMs) {
         long cutAtMs = cut == null ? Long.MAX_VALUE : stoppedAtMs - cut.ageMs();
         List<PartitionReceipt> rows = partitions.stream()
-                .map(part -> row(part, topic.desiredIndex(), cutAtMs))
+                .map(part -> row(part, topic.desiredIndex(), cut == null && part.truncated() != null ? -1 : cutAtMs))
                 .sorted(Comparator.comparingInt(PartitionReceipt::partition))
                 .toList();
         List<Notice> all = new ArrayList<>(differences);
@@ -142,6 +142,7 @@ public record ReceiptDraft(
                 : List.of();
     }
 
+    /** @param cutAtMs -1 if the log was truncated for a cut that was then missed, so that no time bounds the loss */
     private PartitionReceipt row(Partition part, long stopId, long cutAtMs) {
         StopReport report = part.report();
         StopFigures figures = part.figures().cutAt(cutAtMs);

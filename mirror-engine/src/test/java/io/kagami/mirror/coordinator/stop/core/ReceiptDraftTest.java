@@ -92,6 +92,14 @@ class ReceiptDraftTest {
     }
 
     @Test
+    void noTimeBoundsATruncationWhoseCutWasMissed() {
+        List<Partition> partitions =
+                partition(report(STOP_ID, NOW_MS, 60, 61), null, null, new Receipt.Truncated(37, true));
+        Receipt receipt = draft().ofStop(topic(Permit.CONSISTENT), NOW_MS, partitions, null, 5L);
+        assertThat(receipt.partitions().get(0).msBehind()).isEqualTo(-1);
+    }
+
+    @Test
     void truncatedOffsetsAreMissingButAreNoLag() {
         List<Partition> partitions =
                 partition(report(STOP_ID, NOW_MS, 60, 61), null, null, new Receipt.Truncated(37, true));
