@@ -1,7 +1,16 @@
 package io.kagami.cli;
 
+import io.kagami.cli.view.Screen;
 import io.kagami.protocol.config.ConfigText;
+import io.kagami.protocol.config.Spelling;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StatusHelp;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -9,28 +18,92 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code kagami help [COMMAND...]}. Unlike picocli's own help command it reaches nested commands. */
+/** {@code kagami help}. Unlike picocli's own help command it reaches nested commands, and explains status codes. */
 @Command(
         name = "help",
         mixinStandardHelpOptions = true,
-        description = "Show help for a command.",
-        footer = {"  kagami help storage adopt"})
+        description = "Show help for a command, or explain a status code.",
+        footer = {"  kagami help storage adopt", "  kagami help LOGS_DIVERGE"})
 final class HelpCommand implements Runnable {
-    @Parameters(paramLabel = "COMMAND", description = "For example: mirrors, or storage adopt.")
+    private static final int SUGGESTIONS_MAX = 5;
+
+    private final Screen screen;
+
+    @Parameters(paramLabel = "SUBJECT", description = "A command, or a status code in any letter case.")
     private List<String> names = List.of();
 
     @Spec
     private CommandSpec spec;
 
+    HelpCommand(Screen screen) {
+        this.screen = screen;
+    }
+
     @Override
     public void run() {
+        String typed = comparable(String.join(" ", names));
+        Optional<StatusCode> code = Stream.of(StatusCode.values())
+                .filter(each -> comparable(each.name()).equals(typed))
+                .findFirst();
+        if (code.isPresent()) {
+            explain(code.get());
+            return;
+        }
         CommandLine command = spec.commandLine().getParent();
         for (String name : names) {
             if (!command.getSubcommands().containsKey(name)) {
-                throw new ParameterException(command, "Unknown command '" + ConfigText.escape(name) + "'.");
+                String subject = command.getParent() == null ? "command or status code" : "command";
+                throw new ParameterException(
+                        command, "Unknown " + subject + " '" + ConfigText.escape(name) + "'." + suggestions(typed));
             }
             command = command.getSubcommands().get(name);
         }
         command.usage(command.getOut());
+    }
+
+    private void explain(StatusCode code) {
+        String message = StatusHelp.message(code);
+        String remedy = StatusHelp.remedy(code);
+        screen.out().println(screen.bold(code.name()));
+        print("Message", message);
+        print("Remedy", remedy);
+        print("Note", StatusHelp.note(code));
+        if ((message + remedy).indexOf('{') >= 0) {
+            screen.out().println(screen.dim("{name} is a value of the status, and a part in [brackets] is optional."));
+        }
+    }
+
+    private void print(String label, String text) {
+        if (!text.isEmpty()) {
+            screen.fit("  " + label + ": " + text).forEach(screen.out()::println);
+        }
+    }
+
+    /** The closest spelling, and then the commands and codes that contain the text; empty if there are none. */
+    private String suggestions(String typed) {
+        Map<String, String> known = new LinkedHashMap<>();
+        Stream.concat(
+                        paths(spec.commandLine().getParent()),
+                        Stream.of(StatusCode.values()).map(Enum::name))
+                .forEach(name -> known.put(comparable(name), name));
+        List<String> near = Stream.concat(
+                        Spelling.closest(typed, known.keySet()).stream(),
+                        known.keySet().stream().filter(name -> name.contains(typed)))
+                .distinct()
+                .limit(SUGGESTIONS_MAX)
+                .map(known::get)
+                .toList();
+        return near.isEmpty() ? "" : "\nDid you mean: " + String.join(", ", near) + "?";
+    }
+
+    private static Stream<String> paths(CommandLine command) {
+        return command.getSubcommands().entrySet().stream()
+                .flatMap(child -> Stream.concat(
+                        Stream.of(child.getKey()), paths(child.getValue()).map(rest -> child.getKey() + " " + rest)));
+    }
+
+    /** The form in which {@link Spelling} compares names. */
+    private static String comparable(String name) {
+        return name.toLowerCase(Locale.ROOT).replaceAll("[ _-]", ".");
     }
 }

@@ -81,7 +81,7 @@ public final class Shell implements Callable<Integer> {
                 .addSubcommand(new DemoCommand(screen))
                 .addSubcommand(new ShellCommand(screen, clusters))
                 .addSubcommand(new CompletionCommand())
-                .addSubcommand(new HelpCommand())
+                .addSubcommand(new HelpCommand(screen))
                 .addSubcommand(new VersionCommand(screen, clusters));
         provideVersion(line);
         HelpLayout.apply(line);

@@ -2,18 +2,24 @@ package io.kagami.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.kagami.cli.shell.Completions;
 import io.kagami.cli.view.Screen;
+import io.kagami.protocol.status.StatusCode;
+import io.kagami.protocol.status.StatusHelp;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.io.Writer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
@@ -121,6 +127,64 @@ class HelpTest {
         String help = help(command.qualifiedName());
         assertThat(help.lines()).hasSizeLessThan(24).allMatch(line -> line.length() <= 80);
         assertThat(command.subcommands().keySet()).allMatch(name -> help.contains("  " + name + " "));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"LOGS_DIVERGE", "logs_diverge", "Logs-Diverge", "logs diverge"})
+    void aStatusCodeIsExplainedWithoutACluster(String typed) {
+        ShellRun shell = new ShellRun();
+        shell.cluster.dies = true;
+        assertThat(shell.run(arguments("kagami help " + typed))).isZero();
+        assertThat(shell.out())
+                .containsSubsequence(
+                        "LOGS_DIVERGE",
+                        "Message: " + StatusHelp.message(StatusCode.LOGS_DIVERGE),
+                        "Remedy: " + StatusHelp.remedy(StatusCode.LOGS_DIVERGE),
+                        "Note: " + StatusHelp.note(StatusCode.LOGS_DIVERGE));
+    }
+
+    @Test
+    void everyStatusCodeIsExplainedAndHidesNoCommand() {
+        StringWriter out = new StringWriter();
+        PrintWriter writer = new PrintWriter(out);
+        CommandLine line = Shell.commandLine(Screen.plain(writer, writer), options -> new FakeCluster());
+        for (StatusCode code : StatusCode.values()) {
+            out.getBuffer().setLength(0);
+            assertThat(line.execute("help", code.name())).isZero();
+            assertThat(out.toString())
+                    .startsWith(code.name())
+                    .contains(StatusHelp.message(code), StatusHelp.remedy(code));
+        }
+        assertThat(commands().skip(1)).allSatisfy(command -> {
+            out.getBuffer().setLength(0);
+            assertThat(line.execute(command.qualifiedName()
+                            .replaceFirst("kagami", "help")
+                            .split(" ")))
+                    .isZero();
+            assertThat(out.toString()).contains("Examples:");
+        });
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "LOG_DIVERGED, LOGS_DIVERGE",
+        "foreign, PUSH_FOREIGN_WRITE",
+        "failover, mirrors failover",
+        "storage adpot, storage adopt"
+    })
+    void anUnknownSubjectGetsNearNames(String typed, String meant) {
+        ShellRun shell = new ShellRun();
+        assertThat(shell.run(arguments("kagami help " + typed))).isEqualTo(Shell.WRONG_USAGE);
+        assertThat(shell.err()).contains(meant);
+    }
+
+    @Test
+    void theShellCompletesStatusCodes() {
+        Completions completions = new Completions(root().getCommandSpec(), Set.of("help"), resource -> List.of(), null);
+        assertThat(completions.complete(List.of("help"), "LOGS_")).containsExactly("LOGS_DIVERGE");
+        assertThat(completions.complete(List.of("help"), ""))
+                .contains("mirrors")
+                .doesNotContain("LOGS_DIVERGE");
     }
 
     @Test

@@ -29,6 +29,7 @@ class ManualTest {
     private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
     private static final Pattern FIRST_CELL = Pattern.compile("(?m)^\\| ([^|]+) \\|");
     private static final Pattern CODE_TABLE = Pattern.compile("(?m)^(\\| Code \\|.*\\n(?:\\|.*\\n)++)");
+    private static final Pattern CODE_LOOKUP = Pattern.compile("kagami help ([A-Z]+_\\w+)");
     private static final Pattern COMMENT_LINE = Pattern.compile("(?m)^ *(/\\*|\\*|//).*$");
     private static final Pattern CONCATENATION = Pattern.compile("\"\\s*\\+\\s*\"");
 
@@ -108,11 +109,9 @@ class ManualTest {
     }
 
     @Test
-    void theTroubleshootingTablesAreKeyedByStatusCodes() {
-        assertThat(matches(CODE_TABLE, prose(Checkout.root().resolve("docs/operate/troubleshoot.md"))).stream()
-                        .flatMap(table -> matches(FIRST_CELL, table).stream())
-                        .flatMap(cell -> matches(CODE_SPAN, cell).stream()))
-                .hasSizeGreaterThan(50)
+    void theCodesThatThePagesLookUpExist() {
+        assertThat(Checkout.files(".md").stream().flatMap(page -> matches(CODE_LOOKUP, Checkout.read(page)).stream()))
+                .isNotEmpty()
                 .isSubsetOf(Stream.of(StatusCode.values()).map(Enum::name).toList());
     }
 

@@ -1,5 +1,6 @@
 package io.kagami.cli.shell;
 
+import io.kagami.protocol.status.StatusCode;
 import java.io.File;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -59,6 +60,9 @@ public final class Completions {
                 break;
             }
             command = command.subcommands().get(word).getCommandSpec();
+        }
+        if (help && before.size() == 1 && prefix.matches("[A-Z].*")) {
+            return Stream.of(StatusCode.values()).map(Enum::name);
         }
         boolean afterCommand = before.get(before.size() - 1).equals(command.name());
         if (help || (afterCommand && !command.subcommands().isEmpty() && !prefix.startsWith("-"))) {

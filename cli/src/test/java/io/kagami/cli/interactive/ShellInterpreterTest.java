@@ -105,6 +105,12 @@ class ShellInterpreterTest {
     }
 
     @Test
+    void helpKnowsStatusCodes() {
+        assertThat(run("help read_denied")).isZero();
+        assertThat(run("help read_denial")).isEqualTo(2);
+    }
+
+    @Test
     void anotherClusterDoesNotReceiveTheShellsCredentials() {
         assertThat(run("mirrors --list --bootstrap-server other:9092")).isZero();
         assertThat(clients).last().satisfies(options -> {

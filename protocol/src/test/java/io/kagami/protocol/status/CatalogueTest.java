@@ -108,12 +108,8 @@ class CatalogueTest {
     }
 
     private static String row(StatusCode code) {
-        String remedy = code.remedy() == null
-                ? ""
-                : "`" + code.remedy() + "`: " + code.remedy().template() + " ";
-        return ("| `" + code + "` | " + code.template() + " | " + remedy + "|")
-                .replace('<', '[')
-                .replace('>', ']');
+        String remedy = code.remedy() == null ? "" : "`" + code.remedy() + "`: " + StatusHelp.remedy(code) + " ";
+        return "| `" + code + "` | " + StatusHelp.message(code) + " | " + remedy + "|";
     }
 
     @Test
@@ -137,6 +133,13 @@ class CatalogueTest {
                 .allSatisfy(remedy -> assertThat(remedy.harmless()).isNotBlank())
                 .filteredOn(remedy -> REMOVAL.matcher(remedy.harmless()).find())
                 .containsExactlyInAnyOrder(Remedy.REWIND_LOG, Remedy.UNLOCK_TOPICS);
+    }
+
+    @Test
+    void noNoteAdvisesARemoval() {
+        assertThat(Stream.of(StatusCode.values()).map(StatusHelp::note).filter(note -> !note.isEmpty()))
+                .hasSizeGreaterThan(50)
+                .noneMatch(REMOVAL.asPredicate());
     }
 
     /** Each of these names the loss itself. New advice of this kind belongs in a remedy. */
