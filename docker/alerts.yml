@@ -19,7 +19,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago."
+          summary: "Mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago, which is over 2 minutes."
           remedy: "Find the topics in kagami mirrors describe -- {{ $labels.mirror }}. Resume paused topics, and check the throttles and the bandwidth to the source."
 
       - alert: KagamiMirrorPartitionFailed
@@ -29,7 +29,7 @@ groups:
           severity: critical
         annotations:
           summary: "Mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
-          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and look it up in docs/operate/troubleshoot.md."
+          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and follow docs/operate/troubleshoot.md."
 
       - alert: KagamiConfigHeld
         expr: max by (job, mirror) (kagami_mirror_configs_held - kagami_mirror_topics_with_held_records) > 0
@@ -74,7 +74,7 @@ groups:
           severity: warning
         annotations:
           summary: "Mirror {{ $labels.mirror }} has {{ $value }} partitions without progress: {{ $labels.reason }}."
-          remedy: "Look up the reason under Stalls in docs/operate/monitor.md."
+          remedy: "Read the partitions and the cause in kagami mirrors describe -- {{ $labels.mirror }}. See docs/operate/monitor.md#stalls."
 
       - alert: KagamiMirrorSyncStale
         # The age is NaN, which differs from itself, until the first successful sync.
@@ -104,7 +104,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The consistent cut of mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} old."
+          summary: "The consistent cut of mirror {{ $labels.mirror }} is {{ $value | humanizeDuration }} old, which is over a minute."
           remedy: "Read what it waits for in kagami mirrors describe -- {{ $labels.mirror }}. Resume paused topics, and remove the lag."
 
       - alert: KagamiUnreadRecordsDeleted
@@ -156,7 +156,7 @@ groups:
           severity: critical
         annotations:
           summary: "The push of mirror {{ $labels.mirror }} has {{ $value }} FAILED partitions."
-          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and look it up in docs/operate/troubleshoot.md."
+          remedy: "Read the cause in kagami mirrors describe --failed -- {{ $labels.mirror }}, and follow docs/operate/troubleshoot.md."
 
       - alert: KagamiPushBehind
         expr: max by (job, mirror) (kagami_mirror_push_caught_up_age_seconds) > 120
@@ -164,7 +164,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The push of mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago."
+          summary: "The push of mirror {{ $labels.mirror }} was last caught up {{ $value | humanizeDuration }} ago, which is over 2 minutes."
           remedy: "Find the topics in kagami mirrors describe -- {{ $labels.mirror }}. Check for paused topics, open transactions, the throttle and the connection to the target."
 
       - alert: KagamiNodeDown
@@ -290,7 +290,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} free."
+          summary: "Log directory {{ $labels.directory }} of {{ $labels.instance }} has {{ $value | humanizePercentage }} free, which is under 10%."
           remedy: "Add disk space, move replicas to another log directory, or move salvage/ to another disk; it may have the last copy of its records."
 
       - alert: KagamiDiskNearFloor

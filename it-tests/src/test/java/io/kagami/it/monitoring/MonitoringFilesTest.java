@@ -9,10 +9,8 @@ import java.io.IOException;
 import java.io.StringReader;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Properties;
 import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -31,7 +29,7 @@ class MonitoringFilesTest {
         return Checkout.read(Checkout.root().resolve(file));
     }
 
-    /** The page keeps its labels and explanations. A new metric gets its help text, after the metric that precedes it in the catalogue. */
+    /** The page keeps its order and labels. A new metric follows the one that precedes it in the catalogue. */
     @Test
     void theMetricsPageIsCurrent() throws IOException {
         String catalogue = read("broker/src/main/resources/io/kagami/broker/metrics/metric-help.properties");
@@ -46,9 +44,11 @@ class MonitoringFilesTest {
             for (String name : matches(catalogue, "(?m)^(kagami_\\w+)=")) {
                 if (!listed.contains(name)) {
                     listed.add(previous + 1, name);
-                    lines.add(previous + 1, "| `" + name + "` | " + help.getProperty(name) + " |");
+                    lines.add(previous + 1, "| `" + name + "` | |");
                 }
                 previous = listed.indexOf(name);
+                String row = lines.get(previous);
+                lines.set(previous, row.substring(0, row.indexOf(" | ")) + " | " + help.getProperty(name) + " |");
             }
             return String.join("\n", lines) + "\n";
         });
@@ -59,19 +59,15 @@ class MonitoringFilesTest {
         return String.join("", matches(line, "^\\| `(kagami_\\w+)"));
     }
 
-    /** The page keeps its explanations. A new alert gets its summary. */
     @Test
     void theTableOfAlertsIsCurrent() throws IOException {
-        String header = "| Alert | Fires when | For | Severity |";
+        String header = "| Alert | Meaning | For | Severity |";
         GeneratedPage.assertCurrent("docs/operate/monitor.md", page -> {
-            Map<String, String> explanations = GeneratedPage.rows(page, header).stream()
-                    .collect(Collectors.toMap(row -> row.get(0), row -> row.get(1)));
             List<List<String>> rows = new ArrayList<>();
             for (String rule : matches(read("docker/alerts.yml"), "(?s)(- alert: .*?)(?=- alert: |\\z)")) {
                 String name = "`" + field(rule, "- alert") + "`";
                 String summary = field(rule, "summary").replaceAll("\\{\\{ \\$(?:labels\\.)?(\\w+).*?}}", "{$1}");
-                rows.add(List.of(
-                        name, explanations.getOrDefault(name, summary), field(rule, "for"), field(rule, "severity")));
+                rows.add(List.of(name, summary, field(rule, "for"), field(rule, "severity")));
             }
             return GeneratedPage.withRows(page, header, rows);
         });
