@@ -23,10 +23,10 @@ import org.junit.jupiter.api.Test;
 import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
-/** Keeps the option tables of the CLI reference equal to the help texts. {@code -Dkagami.docs.update=true} rewrites them. */
+/** Keeps the tables of the CLI reference equal to the help texts. {@code -Dkagami.docs.update=true} rewrites them. */
 class OptionTablesTest {
     private static final Path PAGE = Path.of("../docs/reference/cli.md");
-    private static final Pattern TABLE = Pattern.compile("(<!-- options: ([a-z -]+) -->\n)(?:\\|.*\n)*+");
+    private static final Pattern TABLE = Pattern.compile("(<!-- (options|commands): ([a-z -]+) -->\n)(?:\\|.*\n)*+");
     private static final Pattern CODE =
             Pattern.compile("--[a-z-]+|\\b[a-z]{2,}(?:\\.[a-z]+)+\\b|KAGAMI_\\w+|\\*|/dev/\\w+|\\w=\\[.*?]");
     private static final Pattern DATA_LOSS =
@@ -39,7 +39,8 @@ class OptionTablesTest {
     @Test
     void theTablesShowTheHelpTexts() throws IOException {
         String current = TABLE.matcher(Files.readString(PAGE))
-                .replaceAll(found -> Matcher.quoteReplacement(found.group(1) + table(found.group(2))));
+                .replaceAll(found -> Matcher.quoteReplacement(found.group(1)
+                        + (found.group(2).equals("options") ? table(found.group(3)) : commandTable(found.group(3)))));
         if (Boolean.getBoolean("kagami.docs.update")) {
             Files.writeString(PAGE, current);
         }
@@ -65,6 +66,13 @@ class OptionTablesTest {
                         ? List.of(command)
                         : List.copyOf(command.getSubcommands().values()),
                 option -> !isShared(option));
+    }
+
+    private String commandTable(String name) {
+        return command(name).getSubcommands().values().stream()
+                .map(command -> "| " + name(command) + " | "
+                        + command.getCommandSpec().usageMessage().description()[0] + " |\n")
+                .collect(Collectors.joining("", "| Command | Description |\n|---|---|\n", ""));
     }
 
     private CommandLine command(String name) {

@@ -156,7 +156,7 @@ public final class StorageExportCommand implements Callable<Integer> {
         lines.addAll(List.of(
                 "",
                 "The partitions are in " + partitions + ".",
-                "Next steps (details in docs/mirror/export.md):",
+                "Next steps (details in docs/mirror/failback.md#export):",
                 "1. Create the topics on Kafka, and keep all clients away from them:"));
         topics.forEach(topic -> lines.add("   " + topic.createCommand()));
         lines.addAll(List.of(

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Follows docs/mirror/export.md from three Kagami nodes to three Kafka brokers. */
+/** Follows docs/mirror/failback.md#export from three Kagami nodes to three Kafka brokers. */
 @FullTier
 class ExportIT {
     private static final long START = 100_000_000_000L;
@@ -184,7 +184,7 @@ class ExportIT {
         }
         kafka.stop(1);
         String script = Pattern.compile("(?s)```sh\n(for .*?)```")
-                .matcher(Checkout.read(Checkout.root().resolve("docs/mirror/export.md")))
+                .matcher(Checkout.read(Checkout.root().resolve("docs/mirror/failback.md")))
                 .results()
                 .findFirst()
                 .orElseThrow()
